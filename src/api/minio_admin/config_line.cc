@@ -67,8 +67,9 @@ Result<ConfigLine> parse_config_line(std::string_view text) {
   if (line.type == nullptr)
     return make_error(
         ErrorCode::Unsupported,
-        "Predastore supports only notify_webhook, notify_kafka, notify_nats, notify_amqp and "
-        "notify_redis. For other settings, see `predastore cluster set --help`");
+        "Predastore supports only notify_webhook, notify_kafka, notify_nats, notify_amqp, "
+        "notify_redis and api cors_allow_origin. For other settings, see `predastore cluster set "
+        "--help`");
   PREDA_CHECK(events::check_target_name(line.name));
   for (text = strip(text); !text.empty(); text = strip(text)) {
     if (!starts_with_config_key(text)) return invalid_config("specify each setting as KEY=VALUE");
@@ -77,6 +78,16 @@ Result<ConfigLine> parse_config_line(std::string_view text) {
     PREDA_CHECK(add_config_value(line, key, value));
   }
   return line;
+}
+
+std::optional<std::vector<std::string>> parse_cors_line(std::string_view text) {
+  text = strip(text);
+  if (take_until(text, '=') != "api cors_allow_origin") return std::nullopt;
+  Result<std::string_view> list = take_config_value(text);
+  if (!list || list->empty() || !text.empty()) return std::nullopt;
+  std::vector<std::string> origins;
+  while (!list->empty()) origins.emplace_back(strip(take_until(*list, ',')));
+  return origins;
 }
 
 }  // namespace predastore::minio_admin

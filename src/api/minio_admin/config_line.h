@@ -15,4 +15,7 @@ struct ConfigLine {
 // Unsupported for other subsystems. Errors quote nothing, because any word may be part of a secret.
 Result<ConfigLine> parse_config_line(std::string_view text);
 
+// The origins of "api cors_allow_origin=LIST". None for any other line.
+std::optional<std::vector<std::string>> parse_cors_line(std::string_view text);
+
 }  // namespace predastore::minio_admin

@@ -34,5 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto settings = admin::translate_minio_target(*line->type, line->values);
     PREDA_ASSERT(!settings || (settings->url && !settings->ca && !settings->client_key));
   }
+  const auto origins = parse_cors_line(std::string{"api cors_allow_origin="}.append(input));
+  PREDA_ASSERT(!origins || !origins->empty());
   return 0;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "admin/api/shared_settings.h"
 #include "base/parse.h"
 #include "minio_admin/config_line.h"
 #include "minio_admin/routes/admin_calls.h"
@@ -55,6 +56,15 @@ Task<Result<void>> apply_config(const ClusterCall& context, const ConfigLine& li
 }
 
 Task<Result<void>> set_config(const ClusterCall& context) {
+  if (const auto origins = parse_cors_line(context.call.request.body)) {
+    api::SetSharedSettings change;
+    change.set.emplace_back("s3.default_cors_origins", *origins);
+    const admin::RouteMatch match = match_of(context, api::kSetSharedSettings);
+    const std::string request = encode_json(change);
+    context.call.audit("settings", request);
+    PREDA_CO_CHECK(co_await dispatch_admin(context, match, request));
+    co_return Result<void>{};
+  }
   PREDA_CO_TRY(const ConfigLine line, parse_config_line(context.call.request.body));
   co_return co_await apply_config(context, line);
 }

@@ -50,6 +50,8 @@ Result<void> store_alias(const Session& session, const json::value& entry) {
 
 // Scripts repeat the command until the server is up, so it sends a request, unless --api is given.
 Result<void> set_alias(Session& session) {
+  session.read_arguments(4);
+  session.arguments[0] = std::string{strip(session.arguments[0], "/")};
   const std::vector<std::string>& words = session.arguments;
   if (words[0].empty() || words[0].find_first_of("/.") != std::string::npos)
     return invalid("an alias must not be empty, or contain a slash or a dot");
@@ -62,13 +64,51 @@ Result<void> set_alias(Session& session) {
                                                 {"secretKey", words[3]},
                                                 {"api", "s3v4"},
                                                 {"path", "auto"}}));
-  return print_line("Added `{}` successfully.", words[0]);
+  return session.print_line({{"alias", words[0]}}, "Added `{}` successfully.", words[0]);
 }
 
 Result<void> remove_alias(Session& session) {
-  PREDA_CHECK(session.remote(session.arguments[0]));
+  // Scripts remove the aliases that MinIO's client has by default.
+  if (!list_contains("gcs play s3", ' ', session.arguments[0])) {
+    PREDA_CHECK(session.remote(session.arguments[0]));
+  }
   PREDA_CHECK(store_alias(session, nullptr));
-  return print_line("Removed `{}` successfully.", session.arguments[0]);
+  return session.print_line({{"alias", session.arguments[0]}}, "Removed `{}` successfully.",
+                            session.arguments[0]);
+}
+
+// Omits the secrets, because the output of init jobs is logged.
+Result<void> list_aliases(Session& session) {
+  std::vector<std::string> names = session.arguments;
+  if (names.empty()) {
+    PREDA_TRY(const json::object stored, load_aliases(session));
+    for (const auto& entry : stored) names.emplace_back(entry.key());
+  }
+  for (const std::string& name : names) {
+    PREDA_TRY(const auto alias, find_alias(session, name));
+    if (!alias) return unknown_alias(name);
+    const std::string& key = alias->credentials.access_key_id;
+    PREDA_CHECK(session.print({name, "  URL       : " + alias->url, "  AccessKey : " + key},
+                              {{"alias", name}, {"URL", alias->url}, {"accessKey", key}}));
+  }
+  return {};
+}
+
+// Ends at the first success.
+Result<void> ping_server(Session& session) {
+  PREDA_TRY(const Remote server, session.remote(session.arguments[0]));
+  const std::string& url = server.client->options().endpoint.origin;
+  PREDA_TRY(s3client::Client* const client, session.connect({url}));
+  const auto limit =
+      parse_integer<unsigned>(session.flag(session.has("count") ? "count" : "error-count"));
+  const auto pause = 1s * parse_integer<std::uint16_t>(session.flag("interval")).value_or(1);
+  for (unsigned count = 1;; ++count) {
+    const auto sent =
+        session.send(*client, {.path = "/minio/health/ready", .is_repeatable = false});
+    if (sent) return session.print_line({}, "{}: {} status=ok", count, url);
+    if (limit && count >= *limit) return sent.error();
+    session.await(sleep_for(session.host.environment().clock, pause));
+  }
 }
 
 // Has no time limit.
@@ -86,7 +126,9 @@ Result<void> wait_until_ready(Session& session) {
   };
   for (std::string reported;;) {
     Result<void> probed = probe();
-    if (probed) return print_line("The cluster '{}' is ready", name);
+    if (probed)
+      return session.print_line({{"alias", name}, {"healthy", true}}, "The cluster '{}' is ready",
+                                name);
     if (probed.error().code == ErrorCode::InvalidArgument) return probed;
     const std::string& problem = probed.error().detail;
     if (std::exchange(reported, problem) != problem)
@@ -132,9 +174,11 @@ Result<std::optional<Alias>> find_alias(const Session& session, const std::strin
 
 std::span<const CommandRow> alias_commands() {
   static constexpr auto kRows = std::to_array<CommandRow>({
-      {"alias set,alias s,config host add", "ALIAS URL KEY SECRET [API]", set_alias,
+      {"alias set,alias s,config host add", "ALIAS URL [KEY] [SECRET] [API]", set_alias,
        "api path lookup"},
       {"alias remove,alias rm,config host remove,config host rm", "ALIAS", remove_alias},
+      {"alias list,alias ls,config host list,config host ls", "[ALIAS]", list_aliases},
+      {"ping", "ALIAS", ping_server, "count error-count interval exit"},
       {"ready", "ALIAS", wait_until_ready, "cluster-read"},
   });
   return kRows;

@@ -107,4 +107,23 @@ Result<std::string> with_anonymous_access(std::string_view policy, const Anonymo
   return kept.empty() ? std::string{} : json::serialize(document);
 }
 
+std::vector<AnonymousAccess> anonymous_grants(std::string_view policy, const std::string& bucket) {
+  std::vector<AnonymousAccess> grants;
+  const auto document = parse_object(policy, {});
+  if (!document) return grants;
+  const std::string start = bucket_arn({bucket}) + '/';
+  for (const json::value& statement : items_at(*document, "/Statement")) {
+    for (const std::string& arn : texts_at(statement, "/Resource")) {
+      if (!allows_everyone(statement) || !arn.starts_with(start) || !arn.ends_with('*')) continue;
+      const std::string prefix = arn.substr(start.size(), arn.size() - start.size() - 1);
+      auto grant = std::ranges::find(grants, prefix, &AnonymousAccess::prefix);
+      if (grant == grants.end()) grant = grants.insert(grant, AnonymousAccess{bucket, prefix});
+      const bool has_all = lists(statement, "/Action", "s3:*");
+      if (has_all || lists(statement, "/Action", "s3:GetObject")) grant->may_read = true;
+      if (has_all || lists(statement, "/Action", "s3:PutObject")) grant->may_write = true;
+    }
+  }
+  return grants;
+}
+
 }  // namespace predastore::cli::mc

@@ -27,15 +27,38 @@ TEST(Mc, flags_may_stand_anywhere) {
 
 TEST(Mc, errors_name_the_command_but_no_argument) {
   for (const auto& [line, message] : std::map<std::string, std::string>{
-           {"admin config set s hunter22", "`mc admin config` is not supported"},
-           {"policy set public s/b", "mc anonymous set"},
-           {"admin user add s hunter22", "wrong number"},
+           {"admin tier add s hunter22", "`mc admin tier` is not supported"},
+           {"admin user info s app hunter22", "wrong number"},
            {"admin user add s app -hunter22", "a flag is not supported"},
            {"mb s/b --region", "needs a value"}}) {
     const std::string error = parse_line(line.c_str()).error().detail;
     EXPECT_THAT(error, HasSubstr(message));
     EXPECT_THAT(error, Not(HasSubstr("hunter22")));
   }
+}
+
+TEST(Mc, old_spellings_select_the_same_flags) {
+  const auto parsed = parse_line("ilm add --expiry-days 3 s/b").value();
+  EXPECT_EQ(parsed.command, parse_line("ilm rule add s/b").value().command);
+  EXPECT_EQ(parsed.flags.at("expire-days"), "3");
+  EXPECT_EQ(parse_line("policy download s/b").value().verb, "download");
+  EXPECT_FALSE(parse_line("rm -r --force=0 s/b").value().flags.contains("force"));
+}
+
+TEST(Mc, sizes_and_ages_are_exact_or_rejected) {
+  EXPECT_EQ(parse_byte_count("1.5GB"), 1'500'000'000U);
+  EXPECT_EQ(parse_byte_count("2 mi"), 2U << 20U);
+  EXPECT_EQ(parse_age_ms("1d1s"), 86'401'000);
+  for (const char* text : {"", "-1", "nan", "1x", "1kk", "99999PiB"})
+    EXPECT_FALSE(parse_byte_count(text)) << text;
+  for (const char* text : {"", "7", "d", "-1d", "1ms", "999999999w"})
+    EXPECT_FALSE(parse_age_ms(text)) << text;
+}
+
+TEST(Mc, an_imported_rule_never_loses_a_condition) {
+  EXPECT_THAT(lifecycle_from_json(R"({"Rules":[{"Id":"a","filter":{"Prefx":"<"}}]})").value(),
+              HasSubstr("<Rule><ID>a</ID><Filter><Prefx>&lt;</Prefx></Filter></Rule>"));
+  EXPECT_FALSE(lifecycle_from_json(R"({"Rules":[{"Prefix":"\u0000a"}]})"));
 }
 
 TEST(Mc, the_secret_of_a_host_variable_needs_no_escapes) {

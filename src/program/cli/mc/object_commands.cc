@@ -1,104 +1,73 @@
-#include <algorithm>
 #include <array>
 #include <filesystem>
-#include <functional>
+#include <map>
 
 #include "base/parse.h"
-#include "base/size_text.h"
+#include "cli/mc/listing.h"
 #include "cli/mc/transfer.h"
 #include "env/open_path.h"
-#include "s3wire/dates.h"
 
 namespace predastore::cli::mc {
 namespace {
 
 namespace fs = std::filesystem;
 
-using Visitor = std::function<Result<void>(const std::string& key, pugi::xml_node entry)>;
-
-s3client::Request listing_of(const Remote& at) {
-  s3client::Request request = at.on_bucket("GET");
-  request.query = {{"list-type", "2"}, {"prefix", at.key}};
-  return request;
+Result<void> remove_object(Session& session, const Remote& at, const std::string& version_id = {}) {
+  PREDA_ASSERT(at.client != nullptr && !at.key.empty());
+  s3client::Request request = at.on_object("DELETE");
+  if (!version_id.empty()) request.query["versionId"] = version_id;
+  if (session.has("bypass")) request.headers["x-amz-bypass-governance-retention"] = "true";
+  PREDA_CHECK(session.send(*at.client, request));
+  return {};
 }
 
-Result<void> visit_keys(Session& session, const Remote& at, const Visitor& visit) {
-  s3client::Request request = listing_of(at);
-  if (!session.has("recursive")) request.query.emplace("delimiter", "/");
-  for (;;) {
-    PREDA_TRY(const auto document, session.fetch_xml(*at.client, request, "ListBucketResult"));
-    const pugi::xml_node page = document.document_element();
-    for (const pugi::xml_node entry : page.children()) {
-      const std::string key = entry.child_value(entry.child("Key").empty() ? "Prefix" : "Key");
-      if (key.empty() || !key.starts_with(at.key)) continue;
-      PREDA_CHECK(visit(key, entry));
-    }
-    if (!page.child("IsTruncated").text().as_bool()) return {};
-    const std::string token = page.child_value("NextContinuationToken");
-    if (token.empty() || token == std::exchange(request.query["continuation-token"], token))
-      return invalid("the listing of bucket " + at.bucket + " does not advance");
-  }
+Result<void> remove_file(const std::string& path) {
+  if (::unlink(path.c_str()) != 0) return error_of(errno, "cannot remove " + path);
+  return {};
 }
 
-// If the location is a bucket, a directory or a prefix of keys, makes it end with a slash.
-Result<bool> enter_folder(Session& session, Remote& at) {
-  if (at.key.empty() || at.key.ends_with('/')) return true;
-  std::error_code ignored;
-  bool is_folder = at.client == nullptr && fs::is_directory(at.key, ignored);
-  if (at.client != nullptr) {
-    s3client::Request request = listing_of({at.client, at.bucket, at.key + '/'});
-    request.query.emplace("max-keys", "1");
-    PREDA_TRY(const auto response, session.send(*at.client, request, "AccessDenied"));
-    const auto page = s3client::parse_list_page(response.body.text());
-    is_folder = page && !page->objects.empty();
-  }
-  if (is_folder) at.key += '/';
-  return is_folder;
-}
-
-Result<void> print_entry(Session& session, const std::string& name, pugi::xml_node entry) {
-  std::string time =
-      entry.child_value(entry.child("Key").empty() ? "CreationDate" : "LastModified");
-  if (time.empty())
-    time = s3::iso8601(session.host.environment().clock.wall_now().time_since_epoch().count());
-  std::ranges::replace(time, 'T', ' ');
-  std::string size = size_text(entry.child("Size").text().as_ullong());
-  std::erase(size, ' ');
-  const std::string_view type = entry.child_value("StorageClass");
-  return print_line("[{:.19} UTC]{:>7} {}{}{}", time, size, type, type.empty() ? "" : " ", name);
-}
-
-Result<void> list_keys(Session& session, Remote at, const std::string& label) {
-  PREDA_CHECK(enter_folder(session, at));
-  return visit_keys(session, at, [&](const std::string& key, pugi::xml_node entry) {
-    const std::string name = label + key.substr(at.key.rfind('/') + 1);
-    return print_entry(session, name.empty() ? "/" : name, entry);
+Result<void> remove_path(Session& session, const std::string& path) {
+  PREDA_TRY(const Remote at, session.bucket(path));
+  const Scope scope{session.has("recursive"), session.has("versions")};
+  if ((scope.is_recursive || scope.has_versions) && !session.has("force"))
+    return invalid("the removal cannot be undone. To confirm it, pass --force");
+  PREDA_TRY(const auto selects, entry_filter(session, at));
+  PREDA_TRY(std::vector<Entry> entries, fetch_entries(session, at, scope));
+  const std::string folder = at.key.empty() || at.key.ends_with('/') ? at.key : at.key + '/';
+  std::erase_if(entries, [&](const Entry& entry) {
+    return entry.key != at.key && !(scope.is_recursive && entry.key.starts_with(folder));
   });
-}
-
-Result<void> list_paths(Session& session) {
-  for (const std::string& path : session.arguments) {
-    PREDA_TRY(const Remote at, session.remote(path));
-    if (!at.bucket.empty()) {
-      PREDA_CHECK(list_keys(session, at, {}));
-      continue;
-    }
-    PREDA_TRY(const auto all,
-              session.fetch_xml(*at.client, at.on_bucket("GET"), "ListAllMyBucketsResult"));
-    for (const pugi::xml_node entry : all.document_element().child("Buckets").children("Bucket")) {
-      const std::string name = entry.child_value("Name");
-      PREDA_CHECK(session.has("recursive") ? list_keys(session, {at.client, name}, name + '/')
-                                           : print_entry(session, name + '/', entry));
-    }
+  if (entries.empty() && !session.has("force"))
+    return invalid(fmt::format("cannot remove `{}`: Object does not exist", path));
+  for (const Entry& entry : entries) {
+    if (!selects(entry)) continue;
+    const Remote object = at.with_key(entry.key);
+    PREDA_CHECK(remove_object(session, object, entry.version_id));
+    PREDA_CHECK(session.print_line({{"key", object.text()}}, "Removed `{}`.", object.text()));
   }
   return {};
 }
 
-Result<Remote> file_or_object(Session& session, const std::string& path) {
-  if (path.empty()) return invalid("a path is empty");
-  auto found = session.bucket(path);
-  if (found || found.error().code != ErrorCode::NotFound) return found;
-  return Remote{.key = path};
+Result<void> remove_bucket(Session& session, const std::string& path) {
+  PREDA_TRY(const Remote at, session.whole_bucket(path));
+  if (session.has("force")) {
+    PREDA_TRY(const auto found, session.send(*at.client, at.on_bucket("HEAD"), "404"));
+    if (!found.is_success()) return {};
+    PREDA_TRY(const auto entries, fetch_entries(session, at, {.has_versions = true}));
+    for (const Entry& entry : entries) {
+      PREDA_CHECK(remove_object(session, at.with_key(entry.key), entry.version_id));
+    }
+  }
+  PREDA_CHECK(session.send(*at.client, at.on_bucket("DELETE")));
+  return session.print_line({{"bucket", path}}, "Removed `{}` successfully.", path);
+}
+
+// Also waits for a server that is starting, which an upload does not.
+Result<void> check_target(Session& session, const Remote& target) {
+  if (target.client == nullptr) return {};
+  if (target.bucket.empty()) return invalid(fmt::format("`{}` names no bucket", target.alias));
+  PREDA_CHECK(session.send(*target.client, target.on_bucket("HEAD"), "301 400 403 404"));
+  return {};
 }
 
 // `name` is appended to the target.
@@ -107,68 +76,187 @@ Result<void> copy_one(Session& session, const Remote& source, Remote target,
   if (target.client == nullptr && list_contains(name, '/', ".."))
     return invalid(fmt::format("cannot copy `{}`: its key leads out of the directory", source.key));
   target.key += name;
+  const bool moves = session.verb == "mv";
+  // Two aliases can name one server, and a bucket can ignore leading slashes.
+  if (moves && source.bucket == target.bucket &&
+      (source.client == nullptr || strip(source.key, "/") == strip(target.key, "/")))
+    return invalid(
+        fmt::format("cannot move `{}`: the target may be the same. Use `mc cp`", source.text()));
   PREDA_CHECK(transfer(session, source, target));
-  return print_line("`{}` -> `{}`", (fs::path{source.bucket} / source.key).string(),
-                    (fs::path{target.bucket} / target.key).string());
+  if (moves) {
+    PREDA_CHECK(source.client == nullptr ? remove_file(source.key)
+                                         : remove_object(session, source));
+  }
+  return session.print_line({{"source", source.text()}, {"target", target.text()}}, "`{}` -> `{}`",
+                            source.text(), target.text());
 }
 
-// `label` precedes each relative path.
-Result<void> copy_folder(Session& session, const Remote& source, const Remote& target,
-                         const std::string& label) {
-  const auto copy_key = [&](const std::string& key, pugi::xml_node /*entry*/) -> Result<void> {
-    if (key.ends_with('/')) return {};
-    return copy_one(session, {source.client, source.bucket, key}, target,
-                    label + key.substr(source.key.size()));
+bool is_inside(const Remote& inner, const Remote& outer) {
+  if (inner.bucket != outer.bucket) return false;
+  if (inner.client != nullptr && outer.client != nullptr)
+    return inner.key.starts_with(outer.key) &&
+           inner.client->options().endpoint.origin == outer.client->options().endpoint.origin;
+  const auto whole = [](const Remote& at) {
+    std::error_code ignored;
+    return (fs::weakly_canonical(fs::absolute(at.key, ignored), ignored) / "").string();
   };
-  if (source.client != nullptr) {
-    if (source.bucket == target.bucket && (target.key + label).starts_with(source.key) &&
-        source.client->options().endpoint.origin == target.client->options().endpoint.origin)
-      return invalid("cannot copy a folder into itself");
-    return visit_keys(session, source, copy_key);
+  return whole(inner).starts_with(whole(outer));
+}
+
+// Both keys are empty or end with a slash.
+Result<void> copy_folder(Session& session, const Remote& source, const Remote& target) {
+  if (is_inside(target, source)) return invalid("cannot copy a folder into itself");
+  PREDA_TRY(const auto selects, entry_filter(session, source));
+  return visit_entries(session, source, {}, [&](const Entry& entry) -> Result<void> {
+    if (entry.key.ends_with('/') || !selects(entry)) return {};
+    return copy_one(session, source.with_key(entry.key), target,
+                    entry.key.substr(source.key.size()));
+  });
+}
+
+void make_folder(Remote& at) {
+  if (!at.key.empty() && !at.key.ends_with('/')) at.key += '/';
+}
+
+Result<Remote> locate_source(Session& session, const std::string& path) {
+  PREDA_TRY(Remote source, session.locate(path));
+  if (source.client == nullptr) {
+    PREDA_CHECK(session.locate_new(session.arguments.back()));
+  } else if (source.bucket.empty()) {
+    return invalid(fmt::format("`{}` names no bucket", path));
   }
-  std::error_code error;
-  for (fs::recursive_directory_iterator entry{source.key, error}, end; !error && entry != end;
-       entry.increment(error)) {
-    if (std::error_code ignored; !entry->is_regular_file(ignored)) continue;
-    PREDA_CHECK(copy_key(entry->path(), {}));
-  }
-  if (error) return error_of(error.value(), "cannot read " + source.key);
-  return {};
+  return source;
 }
 
 Result<void> copy_paths(Session& session) {
-  const std::string& last = session.arguments.back();
   const auto sources = std::span{session.arguments}.first(session.arguments.size() - 1);
-  PREDA_TRY(Remote target, file_or_object(session, last));
-  if (session.has("recursive") && !target.key.empty() && !target.key.ends_with('/'))
-    target.key += '/';
+  const std::string& last = session.arguments.back();
+  PREDA_TRY(Remote target, session.verb == "mv" ? session.locate_new(last) : session.locate(last));
+  PREDA_CHECK(check_target(session, target));
+  if (session.has("recursive")) make_folder(target);
   PREDA_TRY(const bool is_into_folder, enter_folder(session, target));
   if (sources.size() > 1 && !is_into_folder)
     return invalid("the target of several sources must end with a slash");
   for (const std::string& path : sources) {
-    PREDA_TRY(Remote source, file_or_object(session, path));
-    // A copy between local paths would hide a failed `alias set`.
-    if (source.client == nullptr && target.client == nullptr)
-      return unknown_alias(last.substr(0, last.find('/')));
+    PREDA_TRY(Remote source, locate_source(session, path));
     std::error_code ignored;
     const std::string whole = fs::absolute(path, ignored).lexically_normal();
     const std::string name = fs::path{strip(whole, "/")}.filename();
     PREDA_TRY(const bool is_folder, enter_folder(session, source));
     if (is_folder && !session.has("recursive"))
       return invalid(fmt::format("`{}` is a folder. Pass --recursive", path));
-    const bool is_contents = path.ends_with('/');
-    PREDA_CHECK(is_folder ? copy_folder(session, source, target, is_contents ? "" : name + '/')
+    const Remote folder = path.ends_with('/') ? target : target.with_key(target.key + name + '/');
+    PREDA_CHECK(is_folder ? copy_folder(session, source, folder)
                           : copy_one(session, source, target, is_into_folder ? name : ""));
   }
   return {};
 }
 
+// By the key below `folder`.
+Result<std::map<std::string, Entry>> fetch_mirrored(Session& session, const Remote& folder) {
+  std::map<std::string, Entry> entries;
+  PREDA_TRY(const auto selects, entry_filter(session, folder));
+  PREDA_CHECK(visit_entries(session, folder, {}, [&](const Entry& entry) {
+    if (!entry.key.ends_with('/') && selects(entry))
+      entries[entry.key.substr(folder.key.size())] = entry;
+    return Result<void>{};
+  }));
+  return entries;
+}
+
+// Removes nothing until the source has been listed and copied completely.
+Result<void> mirror_folder(Session& session, const Remote& source, const Remote& target) {
+  if (is_inside(target, source) || is_inside(source, target))
+    return invalid("cannot mirror a folder into itself");
+  PREDA_TRY(const auto wanted, fetch_mirrored(session, source));
+  if (wanted.empty() && source.client != nullptr && !source.key.empty())
+    return invalid(fmt::format("`{}`: Object does not exist", source.text()));
+  if (std::error_code ignored; target.client == nullptr)
+    fs::create_directories(target.key, ignored);
+  PREDA_TRY(const auto present, fetch_mirrored(session, target));
+  for (const auto& [name, entry] : wanted) {
+    if (const auto found = present.find(name); found != present.end()) {
+      const Entry& old = found->second;
+      if (old.size_bytes == entry.size_bytes && old.modified_ms >= entry.modified_ms) continue;
+      if (!session.has("overwrite") && !session.has("force")) {
+        warn(fmt::format("kept `{}{}`. To replace it, pass --overwrite", target.text(), name));
+        continue;
+      }
+    }
+    PREDA_CHECK(copy_one(session, source.with_key(entry.key), target, name));
+  }
+  for (const auto& [name, entry] : present) {
+    if (!session.has("remove") || wanted.contains(name)) continue;
+    const Remote extra = target.with_key(entry.key);
+    PREDA_CHECK(extra.client == nullptr ? remove_file(extra.key) : remove_object(session, extra));
+    PREDA_CHECK(session.print_line({{"key", extra.text()}}, "Removed `{}`.", extra.text()));
+  }
+  return {};
+}
+
+bool is_server(const Remote& at) { return at.client != nullptr && at.bucket.empty(); }
+
+Remote subfolder_of(const Remote& at, const std::string& name) {
+  return is_server(at) ? Remote{at.client, name, {}, at.alias} : at.with_key(at.key + name + '/');
+}
+
+// If one side is an alias alone, its buckets correspond to the folders of the other side.
+Result<void> mirror_paths(Session& session) {
+  const std::string& last = session.arguments[1];
+  PREDA_TRY(Remote source, session.locate(session.arguments[0]));
+  PREDA_TRY(Remote target,
+            source.client == nullptr ? session.locate_new(last) : session.locate(last));
+  make_folder(source);
+  make_folder(target);
+  if (!is_server(source) && !is_server(target)) return mirror_folder(session, source, target);
+  if (is_server(target) && !target.key.empty()) return check_target(session, target);
+  PREDA_TRY(const auto entries, fetch_entries(session, source, {.is_recursive = false}));
+  for (const Entry& entry : entries) {
+    const std::string name{strip(entry.key.substr(source.key.size()), "/")};
+    if (!entry.key.ends_with('/') || name.empty() || name.starts_with('.') ||
+        name.find('/') != name.npos) {
+      warn(fmt::format("skipped `{}`, which cannot be a bucket", entry.key));
+      continue;
+    }
+    const Remote folder = subfolder_of(target, name);
+    if (is_server(target)) {
+      PREDA_CHECK(session.send(*folder.client, folder.on_bucket("PUT"), "BucketAlreadyOwnedByYou"));
+    }
+    PREDA_CHECK(mirror_folder(session, subfolder_of(source, name), folder));
+  }
+  return {};
+}
+
+Result<void> print_object(Session& session, const std::string& path) {
+  if (session.verb == "head" &&
+      !parse_integer<std::uint64_t>(session.flags.emplace("lines", "10").first->second))
+    return invalid("--lines must be a number");
+  PREDA_TRY(const Remote source, session.locate(path));
+  return transfer(session, source, {});
+}
+
+Result<void> store_input(Session& session) {
+  PREDA_TRY(const Remote target, session.locate_new(session.arguments[0]));
+  PREDA_CHECK(check_target(session, target));
+  PREDA_CHECK(transfer(session, {}, target));
+  return session.print({}, {{"target", target.text()}});
+}
+
 }  // namespace
 
 std::span<const CommandRow> object_commands() {
+  constexpr const char* kCopyFlags = "recursive attr tags storage-class preserve md5";
   static constexpr auto kRows = std::to_array<CommandRow>({
-      {"ls", "ALIAS/PATH...", list_paths, "recursive"},
-      {"cp", "SOURCE... TARGET", copy_paths, "recursive attr"},
+      {"cp,put,get", "SOURCE... TARGET", copy_paths, kCopyFlags},
+      {"mv", "SOURCE... TARGET", copy_paths, kCopyFlags},
+      {"mirror", "SOURCE TARGET", mirror_paths,
+       "overwrite force remove exclude attr storage-class preserve md5 retry"},
+      {"cat", "PATH...", each_argument<print_object>},
+      {"head", "PATH...", each_argument<print_object>, "lines"},
+      {"pipe", "TARGET", store_input, "attr tags storage-class"},
+      {"rm", "ALIAS/PATH...", each_argument<remove_path>,
+       "recursive force dangerous versions bypass older-than newer-than"},
+      {"rb", "ALIAS/BUCKET...", each_argument<remove_bucket>, "force dangerous"},
   });
   return kRows;
 }

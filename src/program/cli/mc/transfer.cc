@@ -1,5 +1,8 @@
 #include "cli/mc/transfer.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -47,6 +50,21 @@ Result<void> pump(const Reader& read, const std::function<Result<void>(Buffer)>&
   }
 }
 
+Result<void> write_output(const Reader& read, std::optional<std::uint64_t> lines) {
+  while (lines != 0U) {
+    PREDA_TRY(const Buffer bytes, read());
+    if (bytes.empty()) break;
+    const std::string_view text = bytes.text();
+    std::size_t size = lines ? 0 : text.size();
+    for (; size < text.size() && *lines > 0; ++size) {
+      if (text[size] == '\n') --*lines;
+    }
+    if (std::fwrite(text.data(), 1, size, stdout) != size || std::fflush(stdout) != 0)
+      return error_of(errno, "cannot write the output");
+  }
+  return {};
+}
+
 Result<void> store_file(const std::string& path, const Reader& read) {
   std::error_code error;
   if (std::filesystem::is_other(path, error)) return invalid(path + " is not a regular file");
@@ -72,7 +90,12 @@ Result<void> store_file(const std::string& path, const Reader& read) {
 
 Result<void> store(Session& session, const Remote& target, s3client::Fields headers,
                    const Reader& read) {
+  if (target.client == nullptr && target.key.empty())
+    return write_output(read, parse_integer<std::uint64_t>(session.flag("lines")));
   if (target.client == nullptr) return store_file(target.key, read);
+  if (target.key.empty()) return invalid(fmt::format("`{}` names no object", target.text()));
+  if (session.has("tags")) headers["x-amz-tagging"] = session.flag("tags");
+  if (session.has("storage-class")) headers["x-amz-storage-class"] = session.flag("storage-class");
   const std::string attributes = session.flag("attr");
   for (std::string_view rest = attributes; !rest.empty();) {
     std::string_view value = take_until(rest, ';');
@@ -96,16 +119,20 @@ Result<void> store(Session& session, const Remote& target, s3client::Fields head
 Result<void> transfer(Session& session, const Remote& source, const Remote& target) {
   s3client::Fields headers;
   if (source.client == nullptr) {
-    std::ifstream file{source.key, std::ios::binary};
-    if (!file.is_open()) return error_of(errno, "cannot read " + source.key);
-    headers["content-type"] = content_type_of(source.key);
+    const bool is_input = source.key.empty();
+    const std::string failure = "cannot read " + (is_input ? "the input" : source.key);
+    const Descriptor file{is_input ? ::dup(STDIN_FILENO)
+                                   : ::open(source.key.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (file.get() < 0) return error_of(errno, failure);
+    headers["content-type"] = content_type_of(is_input ? target.key : source.key);
     std::string block(kReadBytes, '\0');
     return store(session, target, headers, [&]() -> Result<Buffer> {
-      file.read(block.data(), kReadBytes);
-      if (file.bad()) return error_of(errno, "cannot read " + source.key);
-      return Buffer::take(block.substr(0, static_cast<std::size_t>(file.gcount())));
+      const ssize_t count = TEMP_FAILURE_RETRY(::read(file.get(), block.data(), block.size()));
+      if (count < 0) return error_of(errno, failure);
+      return Buffer::take(block.substr(0, static_cast<std::size_t>(count)));
     });
   }
+  if (source.key.empty()) return invalid(fmt::format("`{}` names no object", source.text()));
   s3client::Request request = source.on_object("GET");
   request.is_streamed = true;
   PREDA_TRY(const auto response, session.send(*source.client, request));
