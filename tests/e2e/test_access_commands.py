@@ -106,9 +106,12 @@ class AccessCommands(DeclaredServerTest):
         self.serve()
         self.cli("key import old --secret-env APP_SECRET --read logs")
         self.assertRegex(self.cli("user show key-old"), r"(?s)key old is limited to:.*:::logs")
+        self.cli("key import narrow --secret-env APP_SECRET --user key-old --read logs/web")
+        self.cli("policy attach AmazonS3FullAccess --user key-old")
         notes = self.cli("user set key-old --read photos --output json")
         self.assertIn("policy AmazonS3FullAccess still applies", notes)
-        self.assertIn("key old is still limited", notes)
+        self.assertIn("key narrow is still limited", notes)
+        self.assertNotIn("key old", notes)
         self.assertIn("logs/KEY", self.cli("policy explain s3:GetObject logs --key old", code=2))
 
         store = "policy set keep p.json --output json"
@@ -222,10 +225,11 @@ class AccessCommands(DeclaredServerTest):
         s3.delete_object(Bucket="uploads", Key="k", VersionId="null")
         self.assertEqual(fetch(self.address, "/photos/a/1")[0], 200)
         self.assertEqual(self.cli("apply a.toml"), "no changes\n")
-        self.write_as_windows("a.toml", MANIFEST.replace("photos", "logs"))
-        self.assertEqual(self.cli("apply a.toml --dry-run"), "would update group staff\n")
+        self.write_as_windows("b.toml", MANIFEST.replace("photos", "logs"))
+        change = "group staff\n  permissions: read photos -> read logs\n"
+        self.assertEqual(self.cli("apply b.toml --dry-run"), "would update " + change)
         self.assertEqual(self.rights(s3, "logs"), "")
-        self.assertEqual(self.cli("apply a.toml"), "updated group staff\n")
+        self.assertEqual(self.cli("apply b.toml"), "updated " + change)
         self.assertEqual(self.rights(s3, "logs"), "lg")
         self.expect_not_logged(APP_SECRET)
 

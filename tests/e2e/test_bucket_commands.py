@@ -84,6 +84,7 @@ class BucketCommands(OneServerTest):
         file.write_text(APPLY_FILE)
         self.start(PREDASTORE_APPLY=file)
         self.assertEqual(self.cli("apply", file).stdout, "no changes\n")
+        file = self.base / "unwatched.toml"
         file.write_text(APPLY_FILE.replace("lifecycle.old", "lifecycle.new"))
         self.assertIn("disable lifecycle rule old\n", self.cli("apply", file, "--dry-run").stdout)
         self.assertEqual(self.lifecycle("logs"), {"old": ({"Prefix": "app/"}, 90)})

@@ -260,6 +260,7 @@ class OneNode(OneServerTest):
         self.assertTrue(self.query("target", "ls")["subscriptions"][0]["refuses_when_full"])
         self.assertEqual(self.cli("apply", file).stdout, "no changes\n")
 
+        file = file.with_name("unwatched.toml")
         second = f'[targets.second]\nurl = "{self.receiver.url}"\n'
         more = "signed = false\n[buckets.photos.notifications.more]\n"
         for error, addition in (
@@ -273,7 +274,12 @@ class OneNode(OneServerTest):
             self.fails(2, error, "apply", file)
         file.write_text(second + "signed = false\n[buckets.photos]\nnotifications = {}")
         planned = self.cli("apply", file, "--dry-run").stdout
-        self.assertEqual(planned, "would create target second\nwould update bucket photos\n")
+        self.assertRegex(
+            planned,
+            r"^would create target second\n  url: .*\nwould update bucket photos\n"
+            r"  notification rule new: {.*} -> \(not set\)\nwould keep bucket photos\n"
+            r"  keep_changes: 168h .*\n  backlog_limit: 64KiB .*\n  when_full: refuse .*\n$",
+        )
         self.assertEqual((self.names(), len(self.rules("photos"))), (["app"], 1))
         self.cli("apply", file)
         self.assertEqual((self.names(), self.rules("photos")), (["app", "second"], []))

@@ -7,6 +7,7 @@
 #include "lifecycle/warnings.h"
 #include "meta/client/requests.h"
 #include "meta/feed.h"
+#include "lifecycle/preview.h"
 
 namespace predastore::lifecycle {
 namespace {
@@ -205,6 +206,36 @@ TEST_F(LifecycleTest, a_failed_transition_is_retried_and_blocks_no_expiration) {
   advance_days(1);
   EXPECT_FALSE(try_job());
   EXPECT_EQ(status().totals.transitions_failed, 2U);
+}
+
+TEST_F(LifecycleTest, a_preview_counts_what_the_job_then_deletes) {
+  enable_versioning();
+  for (const char* key : {"a/1", "a/1", "a/2", "b/1"}) ASSERT_TRUE(put(key, 2));
+  advance_days(5);
+  Rule rule = expiration_rule(100'000, "a/");
+  rule.noncurrent_expiration = Step{.days = 1U};
+  const RuleEffect effect = run(preview_rule(host_.environment(), &service(), "b", rule, soon() + 600s)).value();
+  EXPECT_FALSE(effect.is_estimate);
+  EXPECT_EQ(effect.matching_objects, 2U);
+  EXPECT_EQ(effect.matching_versions, 1U);
+  EXPECT_EQ(effect.due_objects, 0U);
+  EXPECT_EQ(effect.due_versions, 1U);
+  set_rules({rule});
+  run_job();
+  EXPECT_EQ(status().totals.versions_removed, effect.due_versions);
+  EXPECT_EQ(status().totals.bytes_removed, effect.due_bytes);
+}
+
+TEST_F(LifecycleTest, a_preview_without_time_is_an_estimate_from_one_page) {
+  for (int i = 0; i < 260; ++i) ASSERT_TRUE(put("k" + std::to_string(i), 2));
+  advance_days(5);
+  for (const std::string prefix : {"", "k"}) {
+    const Rule rule = expiration_rule(3, prefix);
+    const RuleEffect effect = run(preview_rule(host_.environment(), &service(), "b", rule, Instant{})).value();
+    EXPECT_TRUE(effect.is_estimate);
+    EXPECT_EQ(effect.is_lower_bound, !prefix.empty());
+    EXPECT_EQ(effect.due_objects, prefix.empty() ? 260U : 250U);
+  }
 }
 
 TEST_F(LifecycleTest, a_dry_run_pages_through_disabled_rules_and_changes_nothing) {

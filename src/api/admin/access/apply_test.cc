@@ -178,12 +178,73 @@ TEST_F(ApplyManifest, publishing_keeps_other_statements_and_their_principal_ids)
 
 TEST_F(ApplyManifest, publishing_does_not_activate_a_blocked_public_statement) {
   manifest_.buckets[0].second.policy = upload_policy_for("*");
+  manifest_.buckets[0].second.is_public = false;
   EXPECT_FALSE(apply());
-  manifest_.buckets[0].second.is_public = true;
+  manifest_.buckets[0].second.is_public.reset();
   ASSERT_TRUE(apply());
+  EXPECT_TRUE(is_bucket_public(*state(), **bucket()));
   ASSERT_TRUE(set_public(false));
   EXPECT_FALSE(set_public(true));
   EXPECT_FALSE(is_bucket_public(*state(), **bucket()));
+}
+
+class LimitedKey : public ApplyManifest {
+ protected:
+  void declare(const char* action) {
+    manifest_ = {.keys = {{key_.id, {{.policy = access::allow_policy(action)}, key_.secret}}}};
+    ASSERT_TRUE(apply());
+  }
+  void add_key(const access::TestKey& key, std::optional<std::string> policy = {}) {
+    advance(1s);
+    manifest_ = {.keys = {{key.id, {{.user = "key-app-key", .policy = std::move(policy)}, key.secret}}}};
+    ASSERT_TRUE(apply());
+  }
+  // As earlier releases stored it: the user has full access.
+  void create_released(const char* action) {
+    ASSERT_TRUE(change([&](access::Transaction& transaction) -> Result<void> {
+      AccountEditor editor{transaction, access::kTestAccount};
+      PREDA_TRY(const auto* record, editor.put_key(key_.id, api::ImportKey{{}, key_.secret}));
+      access::pb::AccessKey key = record->key();
+      key.set_policy(access::allow_policy(action));
+      PREDA_CHECK(access::update_key(transaction, key));
+      return {};
+    }));
+  }
+  std::string rights(const access::TestKey& key) {
+    return std::string{may(key, "s3:GetObject") ? "r" : ""} + (may(key, "s3:PutObject") ? "w" : "") +
+           (may(key, "iam:CreateUser") ? "i" : "");
+  }
+
+  access::TestKey second_{"second", "second-secret"};
+  access::TestKey third_{"third", "third-secret"};
+};
+
+TEST_F(LimitedKey, further_keys_of_a_released_user_stay_within_the_limit) {
+  create_released("s3:GetObject");
+  add_key(second_);
+  add_key(third_, access::allow_policy("s3:*"));
+  EXPECT_EQ(rights(key_) + rights(second_) + rights(third_), "rrr");
+}
+
+TEST_F(LimitedKey, an_edit_of_the_user_reaches_all_keys_without_their_own_limit) {
+  declare("s3:Get*");
+  add_key(second_);
+  add_key(third_, access::allow_policy("s3:GetObject"));
+  manifest_ = {};
+  manifest_.users.emplace_back("key-app-key", api::UserSettings{}).second.policy = access::allow_policy("s3:*");
+  ASSERT_TRUE(apply());
+  EXPECT_EQ(rights(key_) + rights(second_) + rights(third_), "rwrwr");
+}
+
+TEST_F(LimitedKey, a_key_policy_never_grants_more_than_s3) {
+  create_released("*");
+  add_key(second_);
+  EXPECT_EQ(rights(key_) + rights(second_), "rwrw");
+  ASSERT_TRUE(run(here_.keys().remove(second_.id, soon())));
+  declare("s3:GetObject");
+  EXPECT_EQ(rights(key_), "r");
+  declare("*");
+  EXPECT_EQ(rights(key_), "rw");
 }
 
 class ApplyBeforeUpgrade : public ApplyManifest {

@@ -28,6 +28,11 @@ class BucketUpdateTest : public access::AccessFixture {
     const std::string message = apply(settings).at(0);
     EXPECT_NE(message.find(text), std::string::npos) << message;
   }
+  static std::string created_copy(const std::string& id, int priority) {
+    return "create replication rule " + id +
+           R"( as {"enabled":true,"target":"offsite","existing":true,"deletes":false,"priority":)" +
+           std::to_string(priority) + "}";
+  }
   Result<BucketUpdate> fetch() {
     return run(BucketUpdate::fetch(&meta_.service(), "files", soon()));
   }
@@ -49,9 +54,11 @@ class BucketUpdateTest : public access::AccessFixture {
 };
 
 TEST_F(BucketUpdateTest, the_preview_matches_the_changes_and_a_repetition_has_none) {
+  const std::string created_expiry =
+      R"(create lifecycle rule old as {"enabled":true,"prefix":"a/","tags":["k=v"],)"
+      R"("expire_days":9})";
   const Lines expected{"enable versioning", "enable Object Lock permanently",
-                       "set the default retention to governance:2d", "create lifecycle rule old",
-                       "create replication rule all"};
+                       "set the default retention to governance:2d (was: none)", created_expiry, created_copy("all", 1)};
   manifest_.dry_run = true;
   EXPECT_EQ(apply(complete_), expected);
   EXPECT_FALSE(fetch());
@@ -67,7 +74,7 @@ TEST_F(BucketUpdateTest, the_preview_matches_the_changes_and_a_repetition_has_no
 TEST_F(BucketUpdateTest, an_omission_neither_removes_nor_enables_a_rule) {
   apply(complete_);
   EXPECT_EQ(apply(R"({"lifecycle": {}, "replication": {"b": {"target": "offsite"}}})"),
-            (Lines{"disable lifecycle rule old", "create replication rule b"}));
+            (Lines{"disable lifecycle rule old", created_copy("b", 2)}));
   EXPECT_EQ(apply(complete_), Lines{});
   EXPECT_EQ(fetch()->rules().replication.size(), 2U);
   const std::string change =

@@ -6,6 +6,7 @@
 #include "access/policy/parse.h"
 #include "admin/access/grants.h"
 #include "cli/access/inputs.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 namespace {
@@ -94,6 +95,19 @@ TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
     EXPECT_NE(message.find(expected), std::string::npos) << message;
     EXPECT_EQ(message.find("1234567890"), std::string::npos) << message;
   }
+}
+
+TEST(ManifestFile, deep_and_endless_files_are_rejected) {
+  std::string nested = "x = [\n";
+  for (int level = 0; level < 20; ++level) nested += "{a.'b'.\"c\".d = [ # ]}\n";
+  for (const char* start : {"", "s = '''a''''\n", "s = \"\\\"\"\n", "s = '\\'\n", "# '''\n"}) {
+    EXPECT_NE(parse_test_manifest(start + nested).error().detail.find("64 levels"), std::string::npos) << start;
+    EXPECT_NE(node::check_config(start + nested, "a").report("a").find("64 levels"), std::string::npos);
+  }
+  const std::string dots(100, '.');
+  EXPECT_TRUE(parse_test_manifest("[users.a] #" + dots + "\nread = ['abc/" + dots + "']"));
+  EXPECT_FALSE(parse_test_manifest(std::string((1U << 20) + 1, ' ')));
+  EXPECT_FALSE(load_text("/dev/zero"));
 }
 
 TEST(GrantPolicy, a_prefix_is_a_folder_unless_it_ends_with_a_star) {

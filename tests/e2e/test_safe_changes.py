@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""Ordinary edits of rules, keys and the apply file neither delete nor publish by surprise."""
+
+import http.client
+import os
+import subprocess
+from contextlib import closing
+
+import harness
+from iam_clients import outcome
+from one_server import DENIED, OneServerTest, statement
+
+ORIGIN = "https://shop.example.com"
+RULE = 'lifecycle.old = {prefix = "logs/", expire_days = 1}\n'
+
+
+class SafeChanges(OneServerTest):
+    def anonymous(self, path, method="GET", headers=None):
+        with closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as link:
+            link.request(method, path, headers=headers or {})
+            return link.getresponse().status
+
+    def write(self, text):
+        (self.base / "next.toml").write_text(text)
+        return (self.base / "next.toml").replace(self.base / "apply.toml")
+
+    def in_terminal(self, reply, *words):
+        keyboard, terminal = (self.enterContext(open(end, "wb", 0)) for end in os.openpty())
+        keyboard.write(reply)
+        command = [harness.BINARY, *words, "--config", self.config]
+        return subprocess.call(command, stdin=terminal, stdout=terminal, stderr=terminal)
+
+    def rule(self):
+        return self.query("bucket", "lifecycle", "ls", "data")["old"]
+
+    def test_a_deletion_is_counted_and_only_a_terminal_is_asked(self):
+        self.start(PREDASTORE_BUCKETS="")
+        self.cli("lifecycle", "test-day", 1)
+        self.cli("bucket", "create", "data")
+        for key in "logs/1", "logs/2", "other":
+            self.s3.put_object(Bucket="data", Key=key, Body=b"x")
+        create = "bucket lifecycle create data old --prefix logs/ --expire-days 9000".split()
+        self.assertIn("matches 2 objects; due now: 0 objects", self.cli(*create).stderr)
+        shorten = "bucket lifecycle set data old --expire-days 1".split()
+        self.wait_for("due objects", lambda: self.query(*shorten, "--dry-run")["due_objects"] == 2)
+        self.assertIn("--yes", self.cli(*shorten, check=False).stderr)
+        file = self.write("[buckets.data]\n" + RULE)
+        self.assertEqual(self.in_terminal(b"n\n", *shorten), 1)
+        self.assertEqual(self.in_terminal(b"n\n", "apply", file), 1)
+        self.assertEqual(self.rule()["expire_days"], 9000)
+
+        self.cli("lifecycle", "pause")
+        self.assertEqual(self.in_terminal(b"y\n", *shorten), 0)
+        self.cli("bucket", "lifecycle", "rm", "data", "old")
+        self.assertIn("due now: 2 objects", self.cli(*create[:-1], 1).stderr)
+        self.cli("bucket", "lifecycle", "rm", "data", "old")
+        self.assertIn("due now: 2 objects", self.cli("apply", file).stdout)
+        kept = self.cli("apply", self.write("[buckets.data]")).stdout
+        self.assertRegex(kept, "^kept bucket data\n  lifecycle rule old still runs")
+
+    def test_a_session_previews_only_what_it_may_list_and_configure(self):
+        self.start()
+        in_logs = {"StringLike": {"s3:prefix": "logs/*"}}
+        lists = statement("Allow", "s3:ListBucket", Condition=in_logs)
+        editor = self.user("editor", lists, statement("Allow", "s3:PutLifecycleConfiguration"))
+        for key, prefix, status in (
+            (editor, "logs/", 200),
+            (editor, "l", 403),
+            (self.user("reader", lists), "logs/", 403),
+            (self.cli_key("account", "create", "tenant"), "logs/", 403),
+        ):
+            body = {"rule": {"prefix": prefix, "expire_days": 1}}
+            response = self.console(key).request("POST", "v1/buckets/data/rule-preview", body)
+            self.assertEqual(response.status, status, response.body)
+        for body in {"public_folders": ["*"]}, {"cors": []}:
+            admin = self.user(next(iter(body)), statement("Allow", "predastore:SetBucket"))
+            response = self.console(admin).request("POST", "v1/buckets/data", body)
+            self.assertEqual(response.status, 403)
+
+    def test_the_keys_of_a_limited_user_share_its_permissions(self):
+        self.start()
+        first = self.cli_key("key", "create", "--read", "data")
+        user = "key-" + first["AccessKeyId"]
+        keys = first, self.iam.create_access_key(UserName=user)["AccessKey"]
+        clients = [self.client("s3", key) for key in keys]
+
+        def uploads():
+            return {outcome(each.put_object, Bucket="data", Key="k") for each in clients}
+
+        self.assertEqual(uploads(), {DENIED})
+        self.assertEqual(self.query("user", "show", user)["policies"], [])
+        changed = self.cli("key", "set", first["AccessKeyId"], "--read-write", "data").stdout
+        self.assertEqual(changed.count("read-write data (was: read data)"), 2)
+        self.wait_for("both keys write", lambda: uploads() == {"ok"})
+        self.cli("user", "set", user, "--read", "data")
+        self.wait_for("no key writes", lambda: uploads() == {DENIED})
+
+    def test_commands_set_a_public_folder_cors_and_a_quota(self):
+        self.start()
+        self.cli(*f"bucket create shop --public-folder img --cors {ORIGIN} --quota 1G".split())
+        for key, status in ("img/1", 200), ("img2/1", 403):
+            self.s3.put_object(Bucket="shop", Key=key)
+            self.assertEqual(self.anonymous("/shop/" + key), status)
+        shown = self.query("bucket", "show", "shop")
+        self.assertEqual((shown["public_folders"], shown["quota_bytes"]), (["img/"], 1 << 30))
+        preflight = "/shop/k", "OPTIONS", {"Origin": ORIGIN, "Access-Control-Request-Method": "PUT"}
+        self.assertEqual(self.anonymous(*preflight), 200)
+        self.cli("bucket", "set", "shop", "--cors", "none", "--private")
+        self.wait_for("CORS ends", lambda: self.anonymous(*preflight) == 403)
+        self.assertEqual(self.anonymous("/shop/img/1"), 403)
+
+    def test_a_running_node_applies_a_changed_file_unless_it_is_invalid(self):
+        self.start(PREDASTORE_APPLY=self.write("[buckets.data]\n" + RULE))
+        valid = '[buckets.data]\nquota = "1KiB"\n'
+
+        def problems():
+            found = self.query("status").get("problems", [])
+            return "".join(each["text"] for each in found if each["code"] == "apply_file")
+
+        for addition, text in ("qouta = 1", "toml:3:"), ('[users.a]\ngroups = "no"', "group no"):
+            self.write(valid + addition)
+            self.wait_for("the warning", lambda text=text: text in problems())
+            self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 0)
+        self.write(valid)
+        self.wait_for("the deleted rule stops", lambda: not self.rule()["enabled"])
+        self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
+        self.wait_for("the warning ends", lambda: not problems())
+
+    def test_a_file_declares_single_sign_on(self):
+        self.start()
+        text = '[groups.staff]\nsso_group = "people"\n[sso]\nclient_id = "storage"\n'
+        file = self.write(text + f'url = "{self.endpoint()}/idp"\nclient_secret = "very-secret"')
+        created = self.cli("apply", file).stdout
+        self.assertIn("sso_group: (not set) -> people", created)
+        self.assertIn("client_id: (not set) -> storage", created)
+        self.assertNotIn("very-secret", created)
+        self.assertEqual(self.cli("apply", file).stdout, "no changes\n")
+        self.cli("account", "create", "tenant")
+        rejected = self.cli("apply", file, "--account", "tenant", check=False)
+        self.assertIn("only the first account", rejected.stderr)
+        kept = self.cli("apply", self.write("[groups.staff]")).stdout
+        self.assertIn("sso_group: people (not in the file)", kept)
+
+
+if __name__ == "__main__":
+    harness.main()
