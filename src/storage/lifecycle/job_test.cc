@@ -3,11 +3,11 @@
 #include <gtest/gtest.h>
 
 #include "lifecycle/dry_run.h"
+#include "lifecycle/preview.h"
 #include "lifecycle/testing/lifecycle_fixture.h"
 #include "lifecycle/warnings.h"
 #include "meta/client/requests.h"
 #include "meta/feed.h"
-#include "lifecycle/preview.h"
 
 namespace predastore::lifecycle {
 namespace {
@@ -214,7 +214,8 @@ TEST_F(LifecycleTest, a_preview_counts_what_the_job_then_deletes) {
   advance_days(5);
   Rule rule = expiration_rule(100'000, "a/");
   rule.noncurrent_expiration = Step{.days = 1U};
-  const RuleEffect effect = run(preview_rule(host_.environment(), &service(), "b", rule, soon() + 600s)).value();
+  const RuleEffect effect =
+      run(preview_rule(host_.environment(), &service(), "b", rule, soon() + 600s)).value();
   EXPECT_FALSE(effect.is_estimate);
   EXPECT_EQ(effect.matching_objects, 2U);
   EXPECT_EQ(effect.matching_versions, 1U);
@@ -231,7 +232,8 @@ TEST_F(LifecycleTest, a_preview_without_time_is_an_estimate_from_one_page) {
   advance_days(5);
   for (const std::string prefix : {"", "k"}) {
     const Rule rule = expiration_rule(3, prefix);
-    const RuleEffect effect = run(preview_rule(host_.environment(), &service(), "b", rule, Instant{})).value();
+    const RuleEffect effect =
+        run(preview_rule(host_.environment(), &service(), "b", rule, Instant{})).value();
     EXPECT_TRUE(effect.is_estimate);
     EXPECT_EQ(effect.is_lower_bound, !prefix.empty());
     EXPECT_EQ(effect.due_objects, prefix.empty() ? 260U : 250U);

@@ -196,7 +196,8 @@ class LimitedKey : public ApplyManifest {
   }
   void add_key(const access::TestKey& key, std::optional<std::string> policy = {}) {
     advance(1s);
-    manifest_ = {.keys = {{key.id, {{.user = "key-app-key", .policy = std::move(policy)}, key.secret}}}};
+    manifest_ = {
+        .keys = {{key.id, {{.user = "key-app-key", .policy = std::move(policy)}, key.secret}}}};
     ASSERT_TRUE(apply());
   }
   // As earlier releases stored it: the user has full access.
@@ -211,8 +212,8 @@ class LimitedKey : public ApplyManifest {
     }));
   }
   std::string rights(const access::TestKey& key) {
-    return std::string{may(key, "s3:GetObject") ? "r" : ""} + (may(key, "s3:PutObject") ? "w" : "") +
-           (may(key, "iam:CreateUser") ? "i" : "");
+    return std::string{may(key, "s3:GetObject") ? "r" : ""} +
+           (may(key, "s3:PutObject") ? "w" : "") + (may(key, "iam:CreateUser") ? "i" : "");
   }
 
   access::TestKey second_{"second", "second-secret"};
@@ -231,7 +232,8 @@ TEST_F(LimitedKey, an_edit_of_the_user_reaches_all_keys_without_their_own_limit)
   add_key(second_);
   add_key(third_, access::allow_policy("s3:GetObject"));
   manifest_ = {};
-  manifest_.users.emplace_back("key-app-key", api::UserSettings{}).second.policy = access::allow_policy("s3:*");
+  manifest_.users.emplace_back("key-app-key", api::UserSettings{}).second.policy =
+      access::allow_policy("s3:*");
   ASSERT_TRUE(apply());
   EXPECT_EQ(rights(key_) + rights(second_) + rights(third_), "rwrwr");
 }

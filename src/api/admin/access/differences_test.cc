@@ -18,10 +18,27 @@ class ApplyProperties : public access::AccessFixture {
  protected:
   // The lines that a file can have. Those before kGrantCount grant access.
   enum Line : std::uint8_t {
-    kPublic, kFolderA, kFolderB, kPolicyForAll, kPolicyForUser, kUserReads, kUserWrites, kMember,
-    kGroupReads, kAttached, kKeyWrites, kGrantCount,
+    kPublic,
+    kFolderA,
+    kFolderB,
+    kPolicyForAll,
+    kPolicyForUser,
+    kUserReads,
+    kUserWrites,
+    kMember,
+    kGroupReads,
+    kAttached,
+    kKeyWrites,
+    kGrantCount,
     kEmptyLists = kGrantCount,  // instead of omitted ones
-    kRuleA, kRuleB, kQuota, kCors, kVersioning, kRate, kKeepChanges, kLineCount
+    kRuleA,
+    kRuleB,
+    kQuota,
+    kCors,
+    kVersioning,
+    kRate,
+    kKeepChanges,
+    kLineCount
   };
   using File = std::bitset<kLineCount>;
   using Names = std::vector<std::string>;
@@ -43,7 +60,8 @@ class ApplyProperties : public access::AccessFixture {
   static api::BucketSettings bucket_of(const File& file, const std::string& name) {
     const auto allow = [&name](const std::string& principal, const char* folder) {
       return fmt::format(R"({{"Effect": "Allow", "Principal": {{"AWS": "{}"}}, )"
-                         R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::{}/{}/*"}})", principal, name, folder);
+                         R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::{}/{}/*"}})",
+                         principal, name, folder);
     };
     api::BucketSettings bucket;
     if (file[kPublic])
@@ -51,13 +69,17 @@ class ApplyProperties : public access::AccessFixture {
     else
       bucket.public_folders = listed(file, {{kFolderA, "a"}, {kFolderB, "b/"}});
     const std::string user = "arn:aws:iam::000000000000:user/" + name;
-    if (const auto all = listed(file, {{kPolicyForAll, allow("*", "c")}, {kPolicyForUser, allow(user, "d")}}))
-      bucket.policy = all->empty() ? "" : fmt::format(R"({{"Statement": [{}]}})", fmt::join(*all, ","));
+    if (const auto all =
+            listed(file, {{kPolicyForAll, allow("*", "c")}, {kPolicyForUser, allow(user, "d")}}))
+      bucket.policy =
+          all->empty() ? "" : fmt::format(R"({{"Statement": [{}]}})", fmt::join(*all, ","));
     if (const auto ids = listed(file, {{kRuleA, "a"}, {kRuleB, "b"}})) {
       bucket.lifecycle.emplace();
-      for (const std::string& id : *ids) bucket.lifecycle->push_back({id, {.prefix = id, .expire_days = 1}});
+      for (const std::string& id : *ids)
+        bucket.lifecycle->push_back({id, {.prefix = id, .expire_days = 1}});
     }
-    if (const auto origins = listed(file, {{kCors, "*"}})) bucket.cors.emplace(origins->size(), cors_rule_for(*origins));
+    if (const auto origins = listed(file, {{kCors, "*"}}))
+      bucket.cors.emplace(origins->size(), cors_rule_for(*origins));
     if (file[kQuota]) bucket.quota = "1GiB";
     if (file[kVersioning]) bucket.versioning = true;
     if (file[kKeepChanges]) bucket.keep_changes = "1d";
@@ -65,15 +87,19 @@ class ApplyProperties : public access::AccessFixture {
   }
 
   // All resources have the same name, so that one cluster serves many cases.
-  Result<api::AppliedChanges> apply(const File& file, const std::string& name, bool is_dry_run = false) {
-    const auto scopes = [&](Line line, const char* folder) { return listed(file, {{line, name + folder}}).value_or(Names{}); };
+  Result<api::AppliedChanges> apply(const File& file, const std::string& name,
+                                    bool is_dry_run = false) {
+    const auto scopes = [&](Line line, const char* folder) {
+      return listed(file, {{line, name + folder}}).value_or(Names{});
+    };
     const auto permissions = [&file](const Grants& grants) -> std::optional<std::string> {
       if (grants.empty() && !file[kEmptyLists]) return std::nullopt;
       return policy_from_grants(grants).value();
     };
     api::Manifest manifest{.dry_run = is_dry_run};
     manifest.buckets.emplace_back(name, bucket_of(file, name));
-    manifest.groups.emplace_back(name, api::GroupSettings{permissions({scopes(kGroupReads, "/e")})});
+    manifest.groups.emplace_back(name,
+                                 api::GroupSettings{permissions({scopes(kGroupReads, "/e")})});
     api::UserSettings user;
     user.policy = permissions({scopes(kUserReads, "/f"), scopes(kUserWrites, "/f")});
     user.groups = listed(file, {{kMember, name}});
@@ -81,21 +107,27 @@ class ApplyProperties : public access::AccessFixture {
     if (file[kRate]) user.requests_per_second = 9;
     manifest.users.emplace_back(name, user);
     const auto limit = permissions({Names{name + "/e"}, scopes(kKeyWrites, "/e")});
-    manifest.keys = {{name, {{.user = name}, "secret-key"}}, {name + "-alone", {{.policy = limit}, "secret-key"}}};
+    manifest.keys = {{name, {{.user = name}, "secret-key"}},
+                     {name + "-alone", {{.policy = limit}, "secret-key"}}};
     return run(apply_manifest(target_, manifest));
   }
 
   // One bit for each caller, action and key.
   std::uint64_t rights(const std::string& name) {
     const auto state = run(here_.store().latest(soon())).value();
-    const auto bucket = run(access::load_bucket_access(meta_.service(), name, soon(), nullptr)).value();
+    const auto bucket =
+        run(access::load_bucket_access(meta_.service(), name, soon(), nullptr)).value();
     const access::policy::MapContext context;
     std::uint64_t bits = 0;
-    for (const access::IdentityPtr& caller : {std::make_shared<const access::Identity>(),
-          lookup(here_, {name}).identity, lookup(here_, {name + "-alone"}).identity}) {
+    for (const access::IdentityPtr& caller :
+         {std::make_shared<const access::Identity>(), lookup(here_, {name}).identity,
+          lookup(here_, {name + "-alone"}).identity}) {
       for (const char* action : {"s3:GetObject", "s3:PutObject"}) {
         for (const char* key : {"a/1", "a2/1", "b/1", "c/1", "d/1", "e/1", "f/1"})
-          bits = 2 * bits + (access::decide(*state, *caller, {action, *bucket, key}, context).is_allowed() ? 1U : 0U);
+          bits =
+              2 * bits +
+              (access::decide(*state, *caller, {action, *bucket, key}, context).is_allowed() ? 1U
+                                                                                             : 0U);
       }
     }
     return bits;

@@ -58,7 +58,8 @@ TEST_F(BucketUpdateTest, the_preview_matches_the_changes_and_a_repetition_has_no
       R"(create lifecycle rule old as {"enabled":true,"prefix":"a/","tags":["k=v"],)"
       R"("expire_days":9})";
   const Lines expected{"enable versioning", "enable Object Lock permanently",
-                       "set the default retention to governance:2d (was: none)", created_expiry, created_copy("all", 1)};
+                       "set the default retention to governance:2d (was: none)", created_expiry,
+                       created_copy("all", 1)};
   manifest_.dry_run = true;
   EXPECT_EQ(apply(complete_), expected);
   EXPECT_FALSE(fetch());

@@ -101,8 +101,11 @@ TEST(ManifestFile, deep_and_endless_files_are_rejected) {
   std::string nested = "x = [\n";
   for (int level = 0; level < 20; ++level) nested += "{a.'b'.\"c\".d = [ # ]}\n";
   for (const char* start : {"", "s = '''a''''\n", "s = \"\\\"\"\n", "s = '\\'\n", "# '''\n"}) {
-    EXPECT_NE(parse_test_manifest(start + nested).error().detail.find("64 levels"), std::string::npos) << start;
-    EXPECT_NE(node::check_config(start + nested, "a").report("a").find("64 levels"), std::string::npos);
+    EXPECT_NE(parse_test_manifest(start + nested).error().detail.find("64 levels"),
+              std::string::npos)
+        << start;
+    EXPECT_NE(node::check_config(start + nested, "a").report("a").find("64 levels"),
+              std::string::npos);
   }
   const std::string dots(100, '.');
   EXPECT_TRUE(parse_test_manifest("[users.a] #" + dots + "\nread = ['abc/" + dots + "']"));
