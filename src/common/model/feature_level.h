@@ -129,6 +129,7 @@ inline constexpr FeatureLevel kLostMasterKeys = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kRevokedNames = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kMinioMove = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kMfaDeleteElement = FeatureLevel::twenty_third;
 }  // namespace feature
 
 }  // namespace predastore

@@ -135,6 +135,7 @@ struct MinioStartup {
   std::string location_warning{};  // if the node is outside the setup's volume
   std::vector<std::string> directory_buckets{};
   std::function<std::vector<std::string>()> find_directory_buckets{};  // blocks; may be empty
+  bool has_public_metrics = false;                                     // on the S3 port
   std::string master_key_name{};
   crypto::Secret static_key{};                             // only decrypts MinIO's files
   std::optional<std::vector<std::string>> cors_origins{};  // overrides the file

@@ -120,6 +120,8 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
         {{"directory", flags.certs_directory}});
   PREDA_TRY(const NamedValue origins, variables.load({"MINIO_API_CORS_ALLOW_ORIGIN"}));
   if (!origins.text.empty()) minio.cors_origins = origins.items();
+  minio.has_public_metrics =
+      minio.has_image_defaults && variables.get("MINIO_PROMETHEUS_AUTH_TYPE") == "public";
   load_minio_targets(variables, settings.startup);
   load_minio_openid(variables, settings.startup);
   return load_minio_encryption(variables, settings.startup);
