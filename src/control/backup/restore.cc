@@ -107,18 +107,17 @@ bool is_plaintext_secret(std::string_view key, const std::string& value) {
 }
 
 void collect_keys(const BackupDecoder::Block& block, BackupCheck& check) {
+  if (block.family == meta::family_names()[meta::kBuckets]) {
+    for (const auto& [name, value] : block.records) {
+      meta::pb::Bucket bucket;
+      if (bucket.ParseFromString(value)) check.keys.add_bucket(bucket.incarnation());
+    }
+  }
   if (block.family != meta::family_names()[meta::kTopology]) return;
-  const std::string master_prefix = meta::keys::setting(meta::settings::kMasterKeyName);
-  const std::string bucket_prefix = meta::keys::setting(meta::settings::kBucketKeyName);
+  const std::string prefix = meta::keys::setting("");
   for (const auto& [key, value] : block.records) {
     check.has_plaintext_secrets |= is_plaintext_secret(key, value);
-    if (key.starts_with(master_prefix)) {
-      if (auto master = kms::MasterKey::decode(value))
-        check.master_keys.push_back(*std::move(master));
-    } else if (key.starts_with(bucket_prefix)) {
-      if (const auto wrapped = kms::BucketKey::decode(value))
-        check.wrapping_versions.insert({wrapped->master_key, wrapped->master_version});
-    }
+    if (key.starts_with(prefix)) check.keys.add_setting(key.substr(prefix.size()), value);
   }
 }
 

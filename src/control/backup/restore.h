@@ -1,14 +1,13 @@
 #pragma once
 
 #include <functional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "backup/backup_file.h"
+#include "backup/key_inventory.h"
 #include "cluster/local_node.h"
 #include "env/environment.h"
-#include "kms/key_report.h"
 #include "meta/state/restore.h"
 #include "meta/state/state_machine.h"
 
@@ -29,8 +28,7 @@ struct BackupCheck {
   std::uint64_t delete_markers = 0;
   std::uint64_t size_bytes = 0;
   std::vector<NodeRecord> nodes;  // including removed ones
-  std::vector<kms::MasterKey> master_keys;
-  std::set<kms::VersionName> wrapping_versions;  // the versions that its bucket keys need
+  KeyInventory keys;
   bool has_plaintext_secrets = false;
 };
 // Reads all of it. Corruption: it is damaged or not whole. Unsupported: a later build made it.

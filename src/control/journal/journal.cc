@@ -2,10 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "cluster/health/verdict.h"
+#include "cluster/members/members_file.h"
 #include "journal/compare/replica_position.h"
+#include "journal/restore/drive_scan.h"
 #include "telemetry/log.h"
 
 namespace predastore::journal {
@@ -98,6 +102,9 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
   Response response;
   if (request.flush.has_value() || request.leaving_node) {
     PREDA_CO_CHECK(co_await departure_.serve(std::move(request), deadline));
+  } else if (request.master_key_id && request.wrapped_key) {
+    PREDA_CO_TRY(response.unwrapped_key,
+                 co_await unwrap_for(peer, *request.master_key_id, *request.wrapped_key));
   } else if (request.next_piece) {
     PREDA_CO_TRY(const FragmentName fragment, parse_file_name(*request.next_piece));
     PREDA_CO_CHECK(checkpointer_.admit_piece(fragment.piece));
@@ -117,6 +124,19 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
   co_return response;
 }
 
+// The metadata may be lost, so the members file decides. The master key stays on this node.
+Task<Result<std::string>> Journal::unwrap_for(NodeId peer, std::string key_id,
+                                              std::string wrapped) {
+  cluster::MembersFile file{env_.files, parts_.cluster, parts_.config_path};
+  const std::vector<cluster::NodeEntry> members = co_await file.load();
+  if (std::ranges::count(members, peer, &cluster::NodeEntry::id) == 0)
+    co_return make_error(ErrorCode::Unauthorized, "only members of the cluster read the journal");
+  const WrappedJournalKey stored{.reference = std::move(key_id),
+                                 .wrapped = from_base64(wrapped).value_or("")};
+  PREDA_CO_TRY(const crypto::Secret key, unwrap_journal_key(parts_.keys.present_keys(), stored));
+  co_return to_base64(as_bytes(key.reveal()));
+}
+
 Task<MetadataReport> Journal::report_metadata(JournalEnd end) {
   MetadataReport report{.is_blocked = !parts_.replica.gate().objection().empty()};
   if (parts_.has_metadata() && !report.is_blocked) {
@@ -126,10 +146,12 @@ Task<MetadataReport> Journal::report_metadata(JournalEnd end) {
   const std::uint64_t group = parts_.replica.group_id();
   const std::uint64_t index = parts_.state.applied_index();
   if (group != 0 && report.is_serving) {  // its log is being written
+    const auto inventory = co_await backup::KeyInventory::load(&parts_.state);
     report.replica = ReplicaPosition{.group = group,
                                      .applied_index = index,
                                      .index = index,
                                      .term = parts_.replica.status().term};
+    if (inventory) report.replica->needed_keys = inventory->needed_keys();
   } else if (group != 0) {
     const auto position = co_await load_position(env_, parts_.data_dir, &parts_.state, end);
     if (position)
@@ -140,6 +162,9 @@ Task<MetadataReport> Journal::report_metadata(JournalEnd end) {
     report.failure = std::move(failure);
   }
   if (report.failure) report.failed_index = index;
+  const kms::Keyring keys = parts_.keys.present_keys();
+  std::vector<std::string>& key_ids = report.key_ids.emplace();
+  for (const kms::KeyringEntry& entry : keys.entries) key_ids.push_back(entry.id);
   co_await load_replaced_groups(&env_.files, parts_.data_dir, parts_.cluster, &report);
   co_return report;
 }

@@ -31,6 +31,7 @@ class Journal {
     std::function<bool()> has_metadata;  // see Response
     std::function<bool()> has_clients;
     Duration checkpoint_interval;
+    std::string config_path;
   };
   Journal(Environment env, Parts parts);
 
@@ -55,6 +56,7 @@ class Journal {
   bool is_leader() const;
   Task<Result<Response>> execute(NodeId peer, rpc::MessageType type, Buffer body, Instant deadline);
   Task<MetadataReport> report_metadata(JournalEnd end);
+  Task<Result<std::string>> unwrap_for(NodeId peer, std::string key_id, std::string wrapped);
   std::optional<Error> obstacle() const;
   bool is_stalled() const;
   bool needs_space() const;

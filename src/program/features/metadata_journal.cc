@@ -82,7 +82,8 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
       .default_scheme = host.bucket_rs,
       .has_metadata = host.has_metadata,
       .has_clients = [&host] { return host.peers.load().in_flight > 0; },
-      .checkpoint_interval = host.options.checkpoint_interval};
+      .checkpoint_interval = host.options.checkpoint_interval,
+      .config_path = host.options.config.path};
   auto& journal = registry.create<journal::Journal>(host.env, parts);
   shared.journal = &journal;
   registry.read_task(journal.guard());

@@ -480,6 +480,12 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
 
 // ---- Report
 
+Keyring KeyManager::present_keys() const {
+  Keyring keys = parts_.keyring.local().keys();
+  for (const KeyringEntry& entry : parts_.sealing.present().entries) keys.add(entry);
+  return keys;
+}
+
 Task<Result<KeyReport>> KeyManager::fetch_report(Instant deadline) {
   KeyReport report;
   PREDA_CO_TRY(const bool has_keys,

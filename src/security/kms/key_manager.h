@@ -15,6 +15,7 @@
 #include "kms/key_provider.h"
 #include "kms/key_report.h"
 #include "kms/key_service.h"
+#include "kms/keyring_file.h"
 #include "meta/meta_service.h"
 #include "rpc/rpc.h"
 
@@ -94,6 +95,7 @@ class KeyManager final : public PeriodicTask {
   // or belongs to another cluster.
   Task<Result<KeyringImport>> import_keyring(crypto::Secret text, Instant deadline);
 
+  Keyring present_keys() const;  // the master keys and sealing keys of this node
   // Which node holds which key. Waits at most a second for nodes that are down.
   Task<Result<KeyReport>> fetch_report(Instant deadline);
   Task<void> answer(rpc::Call call);  // keyring_status

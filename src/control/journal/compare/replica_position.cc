@@ -35,7 +35,7 @@ raft::CommittedEntry as_journaled(const raft::Entry& entry) {
 
 // `position` describes the state, and is extended by the entries that follow it.
 Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition position,
-                                       JournalEnd end) {
+                                       JournalEnd end, backup::KeyInventory* keys) {
   const raft::TermLog& terms = log->terms();
   const std::optional<std::uint64_t> applied_term = terms.term_at(position.applied_index);
   if (!applied_term)
@@ -52,6 +52,7 @@ Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition posi
     PREDA_CO_TRY(const auto entries, co_await log->read(index, terms.last_index(), kLogReadBytes));
     for (const raft::Entry& entry : entries) {
       advance(position, entry);
+      if (keys != nullptr && !entry.is_configuration) keys->follow(entry.command);
       if (entry.index == position.applied_index) applied = position;
       if (entry.index == end.index && entry.index > position.applied_index)
         has_conflict = link_of(as_journaled(entry)) != end.link;
@@ -60,6 +61,7 @@ Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition posi
     }
     index += entries.size();
   }
+  if (keys != nullptr) position.needed_keys = keys->needed_keys();
   if (has_conflict) position.tail.clear();
   // A deposed leader has entries that were never committed, and that only make it look newer.
   const bool is_cut_off = position.cutoff && position.cutoff->history >= end.history;
@@ -186,16 +188,19 @@ class ReplicaFiles {
     ReplicaPosition position = describe_log();
     position.applied_index = std::max(applied_index, copy_->log->terms().base_index());
     position.state_damage = std::move(damage);
-    co_return co_await scan_log(copy_->log.get(), std::move(position), end);
+    co_return co_await scan_log(copy_->log.get(), std::move(position), end, nullptr);
   }
 
   Task<Result<ReplicaPosition>> position_of(meta::StateMachine* state, JournalEnd end) {
     ReplicaPosition position = describe_log();
+    Result<backup::KeyInventory> keys = backup::KeyInventory{};
     if (state != nullptr) {
       position.applied_index = state->applied_index();
       PREDA_CO_TRY(position.cutoff, co_await load_cutoff(state));
+      keys = co_await backup::KeyInventory::load(state);
     }
-    co_return co_await scan_log(copy_->log.get(), std::move(position), end);
+    backup::KeyInventory* const known_keys = keys ? &*keys : nullptr;
+    co_return co_await scan_log(copy_->log.get(), std::move(position), end, known_keys);
   }
 
   Environment env_;

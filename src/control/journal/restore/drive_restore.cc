@@ -44,6 +44,7 @@ void extend_by_log(VerifiedPlan& verified, const std::vector<raft::CommittedEntr
   for (const raft::CommittedEntry& entry : tail) {
     if (entry.command.empty()) continue;
     follow_members(entry.command, verified.nodes);
+    verified.keys.follow(entry.command);
     verified.recovery_point_ms = meta::summarize_entry(entry.command).time_ms;
     verified.plan.last_index = entry.index;
     verified.tail.push_back(entry);
@@ -69,9 +70,13 @@ Task<Result<VerifiedPlan>> DriveRestore::verify_plan(RestorePlan plan) {
     co_return make_error(ErrorCode::Corruption, "the checkpoint does not match its file name");
   verified.recovery_point_ms = static_cast<std::int64_t>(verified.checkpoint.head.made_ms);
   verified.nodes = verified.checkpoint.nodes;
+  verified.keys = verified.checkpoint.keys;
   for (const Piece& segment : plan.chain.segments) {
     PREDA_CO_TRY(const auto entries, co_await read_commands(segment, &plan));
-    for (const raft::CommittedEntry& entry : entries) follow_members(entry.command, verified.nodes);
+    for (const raft::CommittedEntry& entry : entries) {
+      follow_members(entry.command, verified.nodes);
+      verified.keys.follow(entry.command);
+    }
     if (!entries.empty())
       verified.recovery_point_ms = meta::summarize_entry(entries.back().command).time_ms;
   }

@@ -17,6 +17,7 @@ struct VerifiedPlan {
   std::int64_t recovery_point_ms = 0;        // the time of the last entry, or of the checkpoint
   std::uint64_t last_history = 0;            // see backup::StateSource
   std::vector<NodeRecord> nodes{};           // at the recovery point
+  backup::KeyInventory keys{};               // likewise
   std::vector<raft::CommittedEntry> tail{};  // commands from a Raft log, after those of the journal
 };
 

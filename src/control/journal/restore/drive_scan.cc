@@ -6,7 +6,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+#include "crypto/key_wrap.h"
 #include "journal/restore/restore_plan.h"
+#include "kms/keyring_provider.h"
 
 namespace predastore::journal {
 namespace {
@@ -111,6 +114,33 @@ Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOp
   const Result<void> reached = fetched ? check_nodes(responses, options) : fetched;
   if (!reached) scan.unreached = reached.error();
   co_return scan;
+}
+
+Result<crypto::Secret> unwrap_journal_key(const kms::Keyring& keys, const WrappedJournalKey& key) {
+  const kms::KeyringEntry* const master = keys.find(key.reference);
+  if (master == nullptr) return make_error(ErrorCode::NotFound, "no reachable node has this key");
+  return crypto::unwrap_key(kms::wrapping_key_for(master->key, kWrappingContext), key.wrapped);
+}
+
+Task<Result<crypto::Secret>> fetch_journal_key(Clock* clock, FragmentClient* client,
+                                               ScanOptions options, kms::Keyring keys,
+                                               WrappedJournalKey key) {
+  Result<crypto::Secret> local = unwrap_journal_key(keys, key);
+  if (local) co_return local;
+  std::vector<NodeId> nodes;
+  for (const auto& [node, name] : options.nodes) {
+    if (node != client->self()) nodes.push_back(node);
+  }
+  const Request request{.master_key_id = key.reference,
+                        .wrapped_key = to_base64(as_bytes(key.wrapped))};
+  const Responses responses =
+      co_await client->survey(nodes, clock->now() + kStartupAllowance, request);
+  for (const auto& [node, response] : responses) {
+    if (!response) continue;
+    std::string bytes = from_base64(response->unwrapped_key.value_or("")).value_or("");
+    if (!bytes.empty()) co_return crypto::Secret{std::move(bytes)};
+  }
+  co_return local;
 }
 
 }  // namespace predastore::journal

@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "journal/format/envelope.h"
 #include "journal/storage/fragment_client.h"
+#include "kms/keyring_file.h"
 
 namespace predastore::journal {
 
@@ -34,5 +36,11 @@ JournalEnd end_of(const Catalog& catalog);
 
 // Lists the journal files and the replicas of all nodes.
 Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOptions options);
+
+// NotFound without the master key. The second function then tries the other nodes.
+Result<crypto::Secret> unwrap_journal_key(const kms::Keyring& keys, const WrappedJournalKey& key);
+Task<Result<crypto::Secret>> fetch_journal_key(Clock* clock, FragmentClient* client,
+                                               ScanOptions options, kms::Keyring keys,
+                                               WrappedJournalKey key);
 
 }  // namespace predastore::journal

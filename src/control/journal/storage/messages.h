@@ -37,10 +37,13 @@ struct Request {
   std::optional<std::uint64_t> leaving_node{};  // may `drive` of this node leave? 0: all its drives
   // With journal_health: may the sender write this piece of an interrupted checkpoint? A file name.
   std::optional<std::string> next_piece{};
+  // With a survey, from a recovery that lacks this master key. The journal's key is in Base64.
+  std::optional<std::string> master_key_id{};
+  std::optional<std::string> wrapped_key{};
 };
 BOOST_DESCRIBE_STRUCT(Request, (),
                       (drive, name, names, retained_after, objection, journal_end, flush,
-                       leaving_node, next_piece))
+                       leaving_node, next_piece, master_key_id, wrapped_key))
 
 struct DriveReport {
   std::uint64_t id = 0;  // a ShortDriveId
@@ -67,12 +70,13 @@ struct Response {
   std::optional<std::uint64_t> applied_index{};
   std::optional<MetadataReport> metadata{};
   BufferChain file{};
-  std::optional<bool> needs_flush{};   // the node is stopping, and its flush has not ended
-  std::optional<bool> may_continue{};  // for `next_piece`, which older releases ignore
+  std::optional<bool> needs_flush{};           // the node is stopping, and its flush has not ended
+  std::optional<bool> may_continue{};          // for `next_piece`, which older releases ignore
+  std::optional<std::string> unwrapped_key{};  // Base64
 };
 BOOST_DESCRIBE_STRUCT(Response, (),
                       (drives, failed_drives, has_metadata, names, damaged, health, group,
-                       applied_index, metadata, needs_flush, may_continue))
+                       applied_index, metadata, needs_flush, may_continue, unwrapped_key))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/key_inventory.h"
 #include "meta/state/recovery.h"
 #include "raft/reaction.h"
 #include "raft/replica.h"
@@ -32,7 +33,8 @@ struct ReplicaPosition {
   std::uint64_t term = 0;
   std::int64_t time_ms = 0;  // 0: the entry was trimmed
   std::optional<meta::JournalCutoff> cutoff{};
-  std::optional<std::string> state_damage{};  // then only the log is usable
+  std::optional<std::string> state_damage{};                    // then only the log is usable
+  std::optional<std::vector<backup::NeededKey>> needed_keys{};  // none: unknown
   // Not transmitted.
   bool has_complete_log = false;
   raft::Finding finding = raft::Finding::none;  // why it must not continue under its id
@@ -41,19 +43,21 @@ struct ReplicaPosition {
   std::vector<raft::CommittedEntry> tail{};
 };
 BOOST_DESCRIBE_STRUCT(ReplicaPosition, (),
-                      (group, applied_index, id, voters, index, term, time_ms, cutoff,
-                       state_damage))
+                      (group, applied_index, id, voters, index, term, time_ms, cutoff, state_damage,
+                       needed_keys))
 
 // What a node tells a recovery about its metadata.
 struct MetadataReport {
   bool is_serving = false;  // it can read the metadata through a leader
   bool is_blocked = false;  // its leader has found a rollback
   std::vector<std::uint64_t> replaced_groups{};
-  std::optional<ReplicaPosition> replica{};     // none: it has no usable replica
-  std::optional<std::string> failure{};         // why an existing replica is unusable
-  std::optional<std::uint64_t> failed_index{};  // the last entry that it had applied
+  std::optional<ReplicaPosition> replica{};           // none: it has no usable replica
+  std::optional<std::string> failure{};               // why an existing replica is unusable
+  std::optional<std::uint64_t> failed_index{};        // the last entry that it had applied
+  std::optional<std::vector<std::string>> key_ids{};  // of its master keys and sealing keys
 };
 BOOST_DESCRIBE_STRUCT(MetadataReport, (),
-                      (is_serving, is_blocked, replaced_groups, replica, failure, failed_index))
+                      (is_serving, is_blocked, replaced_groups, replica, failure, failed_index,
+                       key_ids))
 
 }  // namespace predastore::journal

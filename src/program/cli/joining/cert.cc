@@ -9,6 +9,7 @@
 #include "cli/cluster/cluster_command.h"
 #include "cli/joining/ca_rotation.h"
 #include "cli/json_output.h"
+#include "cli/recovery/adopt_command.h"
 #include "cli/table.h"
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
@@ -237,6 +238,7 @@ void add_cert_commands(Command& root) {
             "Set the cluster id: 32 hexadecimal digits (default: random)");
   add_issuing_commands(cert, options);
   add_ca_rotation_command(cert);
+  add_cert_restore_command(cert);
   Command decrypt =
       add_file_command(cert, options, "decrypt",
                        "Print the plaintext of a key file on a data drive", print_decrypted);

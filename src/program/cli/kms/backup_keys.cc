@@ -1,35 +1,34 @@
 #include "cli/kms/backup_keys.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/terminal.h"
-#include "procedures/keys/stored_keys.h"
+#include "kms/key_records.h"
 
 namespace predastore::cli {
 
-std::string needed_keys_text(const backup::BackupCheck& backup, const std::string& keyring_path) {
-  const auto keyring =
-      procedures::load_keyring_file(keyring_path);  // an unreadable file counts as empty
-  std::string text;
-  bool is_any_missing = false;
-  for (const kms::MasterKey& key : backup.master_keys) {
-    for (const kms::KeyVersion& version : key.versions) {
-      if (!backup.wrapping_versions.contains({key.name, version.number})) continue;
-      std::string line = fmt::format("needs master key {}:{} ({} {})", key.name, version.number,
-                                     version.provider, version.reference);
-      if (version.provider == kms::kKeyringProvider && !keyring_path.empty()) {
-        const bool is_missing = !keyring || keyring->find(version.reference) == nullptr;
-        line += fmt::format(": {} {}", is_missing ? "MISSING from" : "found in", keyring_path);
-        is_any_missing = is_any_missing || is_missing;
-      }
-      text += printable(line) + "\n";
-    }
-  }
-  if (is_any_missing)
-    text +=
-        "After the restore, start the nodes and run `predastore kms import FILE` with an export "
-        "that has the missing keys. Until then, requests that need them get 503.\n";
-  return text;
+kms::RecoveryKit kit_of(const backup::KeyInventory& backup) {
+  kms::RecoveryKit kit;
+  for (const auto& [name, value] : backup.settings()) kit.add_setting(name, value);
+  return kit;
 }
+
+std::string describe_key(const backup::NeededKey& key) {
+  if (key.name.empty())
+    return printable(fmt::format("sealing key {}, for the access keys", key.reference));
+  const std::string users = key.buckets.empty()
+                                ? "new encrypted objects"
+                                : fmt::format("the bucket{} {}", key.buckets.size() == 1 ? "" : "s",
+                                              fmt::join(key.buckets, ", "));
+  return printable(
+      fmt::format("master key {} ({} {}), for {}", key.name, key.provider, key.reference, users));
+}
+
+bool is_missing(const backup::NeededKey& key, const std::set<std::string>& found_ids) {
+  return key.provider == kms::kKeyringProvider && !found_ids.contains(key.reference);
+}
+
+bool holds_data(const backup::NeededKey& key) { return key.name.empty() || !key.buckets.empty(); }
 
 }  // namespace predastore::cli

@@ -1,15 +1,19 @@
 #pragma once
 
+#include <set>
 #include <string>
 
-#include "backup/restore.h"
-#include "kms/keyring_file.h"
+#include "backup/key_inventory.h"
+#include "kms/recovery/kit.h"
 
 namespace predastore::cli {
 
-// One line for each master key version that the backup needs; empty if it needs none. With the path
-// of a keyring, the lines also state whether that file has the key.
-std::string needed_keys_text(const backup::BackupCheck& backup,
-                             const std::string& keyring_path = {});
+kms::RecoveryKit kit_of(const backup::KeyInventory& backup);
+
+// "master key default:1 (keyring ID), for the buckets a, b"
+std::string describe_key(const backup::NeededKey& key);
+// Keys in Vault never count as missing.
+bool is_missing(const backup::NeededKey& key, const std::set<std::string>& found_ids);
+bool holds_data(const backup::NeededKey& key);  // false: only later uploads would use it
 
 }  // namespace predastore::cli

@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/counted.h"
 #include "cli/exit_codes.h"
+#include "cli/recovery/key_search.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/recovery/server_user.h"
 #include "cli/recovery/source_output.h"
@@ -106,6 +107,7 @@ class DriveRestoreCommand {
     PREDA_CO_CHECK(
         journal::check_members_searched(verified->nodes, node_.searched(), options_.lost_nodes));
     print_plan(*verified);
+    PREDA_CO_CHECK(print_key_count(verified->keys.needed_keys(), scan, config_, options_));
     if (options_.is_dry_run) co_return Result<void>{};
     PREDA_CO_CHECK(journal::check_replaceable(sources, verified->plan.last_index,
                                               options_.history.has_value()));

@@ -6,17 +6,13 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cli/recovery/key_search.h"
 #include "cli/recovery/member_search.h"
 #include "cli/server/encryption_settings.h"
-#include "crypto/key_files.h"
-#include "crypto/key_wrap.h"
-#include "drives/saved_files.h"
 #include "env/run_task.h"
 #include "env/text_file.h"
-#include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
 #include "kv/overlay_store.h"
-#include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/replica_steps.h"
 #include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
@@ -137,24 +133,12 @@ Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key)
     if (!unwrapped && !vault.last_error().empty()) unwrapped.error().detail = vault.last_error();
     co_return unwrapped;
   }
-  std::vector<std::string> paths{node::keyring_path_of(config_)};
-  if (!options_.keyring_file.empty()) paths.insert(paths.begin(), options_.keyring_file);
-  for (const journal::LocalDrive& drive : drives_) {
-    crypto::load_bundle(drive.directory + drives::kSavedDirectory);  // the drive may have moved
-    paths.push_back(drive.directory + drives::kSavedDirectory + "/" + node::kKeyringFile);
-  }
-  std::string problem = paths.front() + " lacks this key";
-  for (const std::string& path : paths) {
-    const Result<kms::Keyring> keyring = procedures::load_keyring_file(path);
-    if (!keyring && path == paths.front()) problem = keyring.error().detail;
-    const kms::KeyringEntry* entry = keyring ? keyring->find(key.reference) : nullptr;
-    if (entry != nullptr)
-      co_return crypto::unwrap_key(kms::wrapping_key_for(entry->key, journal::kWrappingContext),
-                                   key.wrapped);
-  }
-  co_return make_error(
-      ErrorCode::NotFound,
-      problem + ". Pass --keyring FILE with an export, or with the keyring of another node");
+  PREDA_CO_TRY(const kms::Keyring keys, load_supplied_keys(config_, options_));
+  auto found = co_await journal::fetch_journal_key(&env_.clock, fragments_.get(), scan_, keys, key);
+  if (!found)
+    found.error().detail +=
+        ". Pass --secret-file FILE with the recovery secret, or --keyring FILE with an export";
+  co_return found;
 }
 
 Result<journal::Sources> inspect_sources(ProductionHost& host, const node::Config& config,

@@ -2,11 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/cluster/cluster_lookup.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/adopt_command.h"
+#include "cli/recovery/key_search.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/recovery/replica_commands.h"
 #include "cli/recovery/source_output.h"
@@ -32,6 +34,38 @@ std::string describe_step(const RecoveryPlan& plan) {
                      plan.node);
 }
 
+// The keys of the replica with which the cluster continues. Null if they are unknown.
+const std::vector<backup::NeededKey>* needed_keys_of(const journal::Sources& sources,
+                                                     RecoveryStep step) {
+  const std::vector<backup::NeededKey>* keys = nullptr;
+  std::pair<bool, std::uint64_t> best;
+  const auto consider = [&](const journal::NodeMetadata& node) {
+    if (!node.replica || !node.replica->needed_keys) return;
+    const std::pair rank{node.is_serving, node.replica->index};
+    if (rank < best) return;
+    best = rank;
+    keys = &*node.replica->needed_keys;
+  };
+  if (step != RecoveryStep::rejoin) consider(sources.local);
+  if (step != RecoveryStep::recover) std::ranges::for_each(sources.scan.peers, consider);
+  return keys;
+}
+
+// A restore counts the keys later, when it has read the journal.
+Result<std::string> count_keys_and_loss(const RecoveryPlan& plan, const journal::Sources& sources,
+                                        const node::Config& config,
+                                        const RecoveryOptions& options) {
+  if (plan.step == RecoveryStep::restore) return plan.loss;
+  const auto* const needed = needed_keys_of(sources, plan.step);
+  if (needed == nullptr) {
+    print_field("keys", "not counted; after the start, `predastore status` names missing ones");
+    return plan.loss;
+  }
+  PREDA_TRY(const bool loses_data, print_key_count(*needed, sources.scan, config, options));
+  if (!loses_data) return plan.loss;
+  return "the data that the missing keys encrypt; of the metadata, " + plan.loss;
+}
+
 Result<RecoveryPlan> inspect_metadata(const node::Config& config, const RecoveryOptions& options) {
   ProductionHost host{2};
   PREDA_TRY(const journal::Sources sources, inspect_sources(host, config, options));
@@ -43,10 +77,15 @@ Result<RecoveryPlan> inspect_metadata(const node::Config& config, const Recovery
     return make_error(ErrorCode::Unavailable,
                       "if the other nodes serve requests, just start this node. Otherwise: " +
                           plan.error().detail);
-  if (!plan) return plan;
+  if (!plan) {
+    if (const auto* const needed = needed_keys_of(sources, RecoveryStep::start))
+      (void)print_key_count(*needed, sources.scan, config, options);
+    return plan;
+  }
   print_field("finding", plan->finding);
   print_field("newest source", plan->newest);
-  print_field("would be lost", plan->loss);
+  PREDA_TRY(const std::string loss, count_keys_and_loss(*plan, sources, config, options));
+  print_field("would be lost", loss);
   print_field("step", describe_step(*plan));
   return plan;
 }
@@ -109,6 +148,7 @@ int run_recover(procedures::AdoptionOptions machine, RecoveryOptions options,
     const int exit_code = restore_from_drives(adoption->config, verification);
     if (exit_code != kExitOk) return exit_code;
   }
+  if (const auto& obstacle = adoption->obstacle) return fail(kExitFailed, obstacle->detail);
   const bool has_work =
       adoption->is_needed || (step != RecoveryStep::start && step != RecoveryStep::elsewhere);
   if (!options.is_confirmed || !has_work) {
@@ -147,7 +187,7 @@ void add_recover_command(Command& root) {
       "journal on all drives.\n\n"
       "EXAMPLES\n"
       "    predastore recover\n"
-      "    predastore recover /mnt/a /mnt/b --yes\n"
+      "    predastore recover /mnt/a /mnt/b --secret-file secret --yes\n"
       "    predastore recover --without-node n2,n3 --yes\n\n"
       "SEE ALSO\n"
       "  predastore node adopt, predastore meta recover, predastore meta restore");

@@ -137,8 +137,9 @@ Result<void> create_pair_files(ConfigFiles& disk, const std::string& stem,
 }
 
 Result<void> create_authority_files(ConfigFiles& disk, const std::string& directory,
-                                    const crypto::CertificateAuthority& authority) {
-  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
+                                    const crypto::CertificateAuthority& authority,
+                                    const std::string& operator_name) {
+  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, operator_name));
   return create_with_key(disk, directory + "/ca.key", authority.key_pem(),
                          {{directory + "/ca.pem", authority.cert_pem()},
                           {directory + "/operator.pem", person.cert_pem},

@@ -27,6 +27,7 @@ Result<void> create_pair_files(ConfigFiles& disk, const std::string& stem,
                                const crypto::CertificatePair& pair);
 // The same for ca.pem, ca.key and the pair of a first operator.
 Result<void> create_authority_files(ConfigFiles& disk, const std::string& directory,
-                                    const crypto::CertificateAuthority& authority);
+                                    const crypto::CertificateAuthority& authority,
+                                    const std::string& operator_name = "first");
 
 }  // namespace predastore::procedures

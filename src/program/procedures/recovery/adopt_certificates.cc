@@ -14,6 +14,7 @@
 #include "procedures/keys/derived_identity.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/adopt_files.h"
+#include "procedures/recovery/found_keys.h"
 
 namespace predastore::procedures {
 namespace {
@@ -37,32 +38,62 @@ class CertificatePlanner {
   Result<void> choose() {
     if (!options_.certificate_file.empty()) return use_certificate();
     if (!options_.ca_directory.empty()) return use_named_authority();
+    if (options_.creates_ca && is_peer()) return use_cluster_secret();
     const auto local = load_authority(ca_directory_);
     if (local && identity_.is_interrupted)
       return issue(*local, "the CA of the interrupted adoption", true);
     if (!options_.creates_ca && keeps_certificates()) return {};
     if (local) return issue(*local, "the existing CA in " + ca_directory_.string(), true);
     if (options_.creates_ca) return create_authority();
-
-    PREDA_TRY(const AdoptionVariable variable, options_.cluster_secret);
-    if (!variable.text.empty()) {
-      const crypto::Secret secret{variable.text};
-      PREDA_TRY(const auto derived, derive_authority(secret));
-      // Only the first secret of a cluster yields its id.
-      if (derive_cluster_id(secret) != config_.cluster_id &&
-          !crypto::is_signed_by(derived.cert_pem(), previous_ca())) {
-        if (!previous_ca().empty())
-          return make_error(ErrorCode::InvalidArgument,
-                            variable.name + ": the drives belong to a cluster with another secret");
-        plan_.lines.push_back(variable.name +
-                              " did not found this cluster, and no ca.pem is left to verify it");
-      }
-      return issue(derived, "the CA of " + variable.name, true);
+    if (is_peer() || !options_.cluster_secret) return use_cluster_secret();
+    if (const auto* authority = current_authority(identity_.keys.opened, previous_ca())) {
+      if (!had_operator())
+        plan_.next_steps.emplace_back(
+            "if the machine with ca.key is permanently lost, see `predastore cert restore --help`");
+      return issue(*authority, "the CA of the recovery secret", had_operator());
     }
     PREDA_CHECK(check_secret_not_needed());
     if (!identity_.is_alone) return unauthorized();
     const auto kept = crypto::CertificateAuthority::load(saved("ca.pem"), saved("ca.key"));
-    return kept ? issue(*kept, "the CA on the drives", true) : create_authority();
+    if (kept) return issue(*kept, "the CA on the drives", true);
+    if (identity_.keys.kit.exists() && !options_.recovery_key && options_.keyring_file.empty())
+      plan_.obstacle = make_error(
+          ErrorCode::Unauthorized,
+          "the keys of this cluster need its recovery secret. Add --secret-file FILE. Nothing was "
+          "changed.\nIf the secret is lost, add --new-ca, which continues without the access keys "
+          "and the encrypted objects");
+    return create_authority();
+  }
+
+  bool is_peer() const { return options_.cluster_secret && !options_.cluster_secret->text.empty(); }
+  bool had_operator() const {
+    return identity_.is_alone || identity_.saved.empty() || !saved("operator.pem").empty();
+  }
+
+  Result<void> use_cluster_secret() {
+    PREDA_TRY(const AdoptionVariable variable, options_.cluster_secret);
+    const crypto::Secret secret{variable.text};
+    PREDA_TRY(const auto derived, derive_authority(secret));
+    const std::string source = "the CA of " + variable.name;
+    if (crypto::is_signed_by(derived.cert_pem(), previous_ca()))
+      return issue(derived, source, true);
+    PREDA_TRY(const auto key, crypto::RecoveryKey::parse(variable.text));
+    if (options_.creates_ca) {
+      plan_.is_new_ca = true;
+      plan_.next_steps.emplace_back(
+          "repeat this on every peer, and start them. `predastore status` then names the lost "
+          "keys");
+    } else if (identity_.keys.kit.exists()) {
+      PREDA_CHECK(kms::check_secret(identity_.keys.kit, key));
+    } else if (derive_cluster_id(secret) !=
+               config_.cluster_id) {  // only the first secret yields it
+      if (!previous_ca().empty())
+        return make_error(ErrorCode::InvalidArgument,
+                          variable.name + ": the drives belong to a cluster with another secret");
+      plan_.lines.push_back(variable.name +
+                            " did not found this cluster, and no ca.pem is left to verify it");
+    }
+    return issue(derived, source, true);
   }
 
   // A forgotten variable must not look like a lost key, which gives a single node a new CA.
@@ -70,15 +101,17 @@ class CertificatePlanner {
     const auto key = crypto::load_key_file(config_.key_file);
     if (key || key.error().code != ErrorCode::Unauthorized) return {};
     const crypto::KeyBundle bundle = crypto::load_bundle(home());
-    if (std::ranges::count(bundle.shares, crypto::Sharing::peers, &crypto::KeyShare::sharing) == 0)
+    if (std::ranges::count(bundle.shares, crypto::Sharing::peers, &crypto::KeyShare::sharing) ==
+            0 &&
+        !crypto::needs_recovery_secret(home()))
       return {};
     return make_error(
         ErrorCode::Unauthorized,
-        fmt::format("{} is encrypted with the cluster secret. Set "
-                    "PREDASTORE_CLUSTER_SECRET as for the server. Nothing was changed.\n"
-                    "If the secret is lost, copy bundle.shares of another peer to "
-                    "{}/peer.shares. If no other peer is left, add --new-ca",
-                    config_.key_file, home()));
+        fmt::format(
+            "{} is encrypted with the cluster secret. Set "
+            "PREDASTORE_CLUSTER_SECRET as for the server. Nothing was changed.\n"
+            "If the secret is lost, set a new one and add --new-ca; see the guide \"Recovery\"",
+            config_.key_file));
   }
 
   // An operator may keep the keys on another host. They count as lost only in a directory that
@@ -98,8 +131,9 @@ class CertificatePlanner {
         !drives::is_saved_config(config_.path))
       return false;
     plan_.lines.emplace_back(
-        "this machine has no operator key. If no other host has ca.key, stop the server and run "
-        "`predastore node adopt --new-ca`");
+        "this machine has no operator key. If no other host has ca.key, run `predastore cert "
+        "restore` "
+        "with the recovery secret, or stop the server and run `predastore node adopt --new-ca`");
     return true;
   }
 
@@ -133,6 +167,13 @@ class CertificatePlanner {
         !crypto::names_cluster(authority.cert_pem(), config_.cluster_id))
       return make_error(ErrorCode::InvalidArgument,
                         directory + " has the CA of another cluster. Check --ca");
+    if (!options_.creates_ca && !previous_ca().empty() &&
+        !crypto::is_signed_by(authority.cert_pem(), previous_ca()))
+      return make_error(ErrorCode::InvalidArgument,
+                        directory +
+                            " has a CA that this node no longer or not yet trusts. Use the "
+                            "current CA or --secret-file. If the cluster has changed to this CA "
+                            "while the node was down, add --new-ca");
     // The next start deletes the drives' copies of a key that the node does not have.
     const bool installs_key = authority.key_pem() == saved("ca.key");
     if (!installs_key)
@@ -144,7 +185,8 @@ class CertificatePlanner {
   Result<void> create_authority() {
     PREDA_TRY(const auto authority, crypto::CertificateAuthority::create(config_.cluster_id));
     plan_.is_new_ca = true;
-    plan_.next_steps.push_back(fmt::format("back up ca.key and ca.pem in {}", home()));
+    plan_.next_steps.emplace_back(
+        "when the node runs, `predastore status` shows how a recovery secret protects the new CA");
     return issue(authority, "a new CA", true);
   }
 
@@ -152,15 +194,15 @@ class CertificatePlanner {
                      bool installs_key) {
     PREDA_TRY(const auto pair, authority.issue(config_.node_id, {host_of(own()), "localhost"}));
     if (installs_key) plan_.files["ca.key"] = authority.key_pem();
-    if (installs_key || identity_.is_alone || identity_.saved.empty() ||
-        !saved("operator.pem").empty()) {
-      PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
+    if (installs_key || had_operator()) {
+      PREDA_TRY(const auto person,
+                authority.issue(crypto::Role::operating, recovered_operator_name()));
       plan_.files["operator.pem"] = person.cert_pem;
       plan_.files["operator.key"] = person.key_pem;
     }
     plan_.lines.push_back("the certificates are issued by " + source);
     install(pair, authority.cert_pem());
-    if (!options_.creates_ca) return {};
+    if (!options_.creates_ca || is_peer()) return {};
     for (const node::NodeEntry& other : config_.nodes) {
       if (other.id == config_.node_id) continue;
       plan_.next_steps.push_back(
@@ -203,17 +245,19 @@ class CertificatePlanner {
   }
 
   Error unauthorized() const {
-    return make_error(ErrorCode::Unauthorized,
-                      fmt::format("node {0} has lost its key, and its drives do not authorize a "
-                                  "machine to join the other nodes. Nothing was changed.\n"
-                                  "On the machine with ca.key, run:\n  {1}\n"
-                                  "Copy {0}.pem, {0}.key and ca.pem to this machine, and add "
-                                  "--certificate {0}.pem to this command.\n"
-                                  "With a backup of ca.key and ca.pem, add --ca DIR instead. With "
-                                  "a peer list, set PREDASTORE_CLUSTER_SECRET.\n"
-                                  "If ca.key is lost, add --new-ca on one node. Every other node "
-                                  "then needs a new certificate and a restart",
-                                  config_.node_name, issue_command(own())));
+    return make_error(
+        ErrorCode::Unauthorized,
+        fmt::format("node {0} has lost its key, and its drives do not authorize a "
+                    "machine to join the other nodes. Nothing was changed.\n"
+                    "If you have confirmed a recovery secret, add --secret-file FILE.\n"
+                    "Otherwise, on the machine with ca.key, run:\n  {1}\n"
+                    "Copy {0}.pem, {0}.key and ca.pem to this machine, and add "
+                    "--certificate {0}.pem to this command.\n"
+                    "With a backup of ca.key and ca.pem, add --ca DIR instead. With "
+                    "a peer list, set PREDASTORE_CLUSTER_SECRET.\n"
+                    "If ca.key is lost, add --new-ca on one node. Every other node "
+                    "then needs a new certificate and a restart",
+                    config_.node_name, issue_command(own())));
   }
 
   std::string issue_command(const node::NodeEntry& entry) const {

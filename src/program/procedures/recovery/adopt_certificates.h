@@ -4,13 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "procedures/recovery/adoption.h"
+#include "procedures/recovery/adopt_keys.h"
 
 // Decides which certificates an adopted node gets: docs/guides/secrets.md.
 namespace predastore::procedures {
 
 struct AdoptedIdentity {
   const node::Config& config;
+  const AdoptedKit& keys;
   std::map<std::string, std::string> saved{};  // the files on the drives
   bool is_alone = false;                       // the cluster has no other node
   bool is_interrupted = false;                 // an earlier adoption did not finish
@@ -20,6 +21,7 @@ struct AdoptedCertificates {
   std::map<std::string, std::string> files;  // empty: the node keeps its certificates
   std::vector<std::string> obsolete;
   bool is_new_ca = false;
+  std::optional<Error> obstacle;  // see Adoption
   std::vector<std::string> lines;
   std::vector<std::string> next_steps;
 };

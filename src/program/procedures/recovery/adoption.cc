@@ -23,7 +23,6 @@
 #include "node/listen_address.h"
 #include "procedures/config_edit.h"
 #include "procedures/host_check.h"
-#include "procedures/keys/stored_keys.h"
 #include "procedures/node_files.h"
 #include "procedures/package.h"
 #include "procedures/ranges.h"
@@ -58,13 +57,14 @@ class AdoptionPlanner {
     PREDA_CHECK(load_configuration());
     const std::string original = text_;
     PREDA_TRY(NewerFiles newer, undo_rollback());
-    if (is_lost_ || !options_.drives.empty()) {
+    if ((is_lost_ && !found_.drives.empty()) || !options_.drives.empty()) {
       PREDA_TRY(text_, with_found_drives(survey_, found_, text_, config_, path_));
     }
     PREDA_CHECK(parse());
     PREDA_CHECK(set_host());
     load_members(config_.data_dir);
     PREDA_CHECK(check_drives());
+    PREDA_TRY(kit_, open_adopted_kit(options_, config_));
     if (const Result<void> added = add_certificates(); !added) {
       // A server in another container can read keys that this process cannot.
       if (check_not_running(survey_, config_)) return added.error();
@@ -186,12 +186,37 @@ class AdoptionPlanner {
                       found_.drives.front(),
                       config_.cluster_id == found_.cluster ? "node" : "cluster", path_));
     }
-    if (found_.drives.empty()) return no_drive();
+    if (options_.backup) {
+      PREDA_CHECK(use_backup(*options_.backup));
+    } else if (found_.drives.empty()) {
+      return no_drive();
+    }
     if (!found_.saved) return generate_configuration();
     plan_.lines.push_back(
         fmt::format("{} is missing; {} has a copy", path_, found_.saved_directory));
     text_ = saved_.at(drives::kHomeConfigFile);
     PREDA_TRY(config_, parse_startup_files(*found_.saved));
+    return {};
+  }
+
+  // Without drives, the machine becomes the member that had its address, or else the first voter.
+  Result<void> use_backup(const BackedUpCluster& backup) {
+    if (!found_.drives.empty()) {
+      if (found_.cluster == backup.id) return {};
+      return make_error(ErrorCode::InvalidArgument,
+                        "the backup belongs to another cluster than " + found_.drives.front());
+    }
+    members_ = backup.members;
+    std::ranges::sort(members_, {}, &node::NodeEntry::name);
+    auto own = std::ranges::find_if(members_, [this](const node::NodeEntry& each) {
+      return each.cluster_address.starts_with(url_host(options_.host) + ":");
+    });
+    if (own == members_.end()) own = std::ranges::find(members_, true, &node::NodeEntry::has_meta);
+    if (own == members_.end()) return make_error(ErrorCode::Corruption, "the backup has no voter");
+    own->has_meta = true;
+    found_.cluster = backup.id;
+    found_.node = own->id;
+    plan_.lines.emplace_back("found no drive, and a backup has only the data of inline objects");
     return {};
   }
 
@@ -339,7 +364,7 @@ class AdoptionPlanner {
       ++absent[pool];
       missing.push_back(drive.directory);
     }
-    if (!is_lost_ || missing.empty()) return {};
+    if (!is_lost_ || missing.empty() || found_.drives.empty()) return {};
     const std::string problem =
         fmt::format("found {} of {} drives; missing: {}", all.size() - missing.size(), all.size(),
                     fmt::join(missing, ", "));
@@ -359,7 +384,8 @@ class AdoptionPlanner {
   Result<void> add_certificates() {
     const node::Config config = config_with_members();
     PREDA_TRY(AdoptedCertificates certificates,
-              plan_certificates(options_, {config, saved_, is_alone(), is_interrupted_}));
+              plan_certificates(options_, {config, kit_, saved_, is_alone(), is_interrupted_}));
+    plan_.obstacle = std::move(certificates.obstacle);
     std::ranges::move(certificates.lines, std::back_inserter(plan_.lines));
     std::ranges::move(certificates.next_steps, std::back_inserter(plan_.next_steps));
     plan_.can_reach_peers = !certificates.is_new_ca || is_alone();
@@ -402,7 +428,7 @@ class AdoptionPlanner {
   Result<void> add_other_files() {
     // Without a members file, a node with empty storage would found the cluster again.
     const std::string members = fs::path{path_}.filename().string() + ".members";
-    if (!found_.drives.empty() && (is_lost_ || is_lost_file(in_home(members)))) {
+    if (is_lost_ || (!found_.drives.empty() && is_lost_file(in_home(members)))) {
       files_.contents[members] =
           cluster::encode_known_members({config_.cluster_id, growth_, members_});
     }
@@ -432,39 +458,10 @@ class AdoptionPlanner {
     return parse();
   }
 
-  // The server merges the copies on the drives, and fetches keys from other nodes.
   Result<void> add_keyring() {
-    const std::string path = node::keyring_path_of(config_);
-    if (options_.keyring_file.empty()) {
-      const bool has_copy = std::ranges::any_of(found_.drives, [](const std::string& drive) {
-        return !is_lost_file(drive + drives::kSavedDirectory + "/" + node::kKeyringFile);
-      });
-      if (!has_copy && is_lost_file(path))
-        plan_.next_steps.emplace_back(
-            "the drives have no keyring. Unless another node or Vault has the master keys, "
-            "encrypted objects need `predastore kms import FILE` with an export");
-      return {};
-    }
-    const auto keyring = load_keyring_file(options_.keyring_file);
-    if (!keyring) return make_error(keyring.error().code, "--keyring: " + keyring.error().detail);
-    if (keyring->cluster.value_or(config_.cluster_id) != config_.cluster_id)
-      return make_error(ErrorCode::InvalidArgument,
-                        options_.keyring_file + " is the keyring of another cluster");
-    kms::Keyring master{keyring->cluster};
-    kms::Keyring sealing{keyring->cluster};
-    for (const kms::KeyringEntry& entry : keyring->entries)
-      (entry.name == kms::kSealingKeyName ? sealing : master).add(entry);
-    const auto install = [this](const kms::Keyring& keys, const std::string& file) {
-      if (keys.entries.empty()) return true;
-      if (!is_lost_file(file)) return false;
-      files_.contents[fs::path{file}.filename()] = kms::encode_keyring(keys).reveal();
-      return true;
-    };
-    const bool has_master = config_.keyring_file.empty() && install(master, path);
-    if (!install(sealing, node::default_sealing_path(config_.path)) || !has_master) {
-      plan_.next_steps.push_back(
-          fmt::format("when the node runs: `predastore kms import {}`", options_.keyring_file));
-    }
+    PREDA_TRY(AdoptedKeys keys, plan_key_files(options_, config_, kit_));
+    files_.contents.merge(keys.files);
+    std::ranges::move(keys.next_steps, std::back_inserter(plan_.next_steps));
     return {};
   }
 
@@ -531,6 +528,7 @@ class AdoptionPlanner {
   const AdoptionOptions& options_;
   DriveSurvey survey_;
   FoundNode found_;
+  AdoptedKit kit_;
   std::map<std::string, std::string> saved_;
   std::string path_;
   std::string text_;
@@ -551,6 +549,7 @@ Result<Adoption> plan_adoption(const AdoptionOptions& options) {
 
 Result<void> adopt(const Adoption& adoption) {
   if (!adoption.is_needed) return {};
+  if (adoption.obstacle) return *adoption.obstacle;
   DriveSurvey survey;
   PREDA_CHECK(check_not_running(survey, adoption.files->config));
   return write_adoption(host_files(), *adoption.files);

@@ -2,11 +2,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "config/config.h"
+#include "kms/recovery/kit.h"
 
 // Gives a machine the configuration and keys of the node whose drives it has.
 namespace predastore::procedures {
@@ -16,12 +18,22 @@ struct AdoptionVariable {
   std::string text{};  // empty: not set
 };
 
+// Describes the cluster to a machine that has none of its drives.
+struct BackedUpCluster {
+  ClusterId id{};
+  std::vector<node::NodeEntry> members{};
+  kms::RecoveryKit kit{};
+};
+
 struct AdoptionOptions {
   std::vector<std::string> drives;  // empty: those of the configuration or the default directories
   std::string config_file;          // empty: that of the environment, the drives or the package
   std::string host;                 // empty: the node keeps its address
   std::string keyring_file;
-  // At most one of these three. A node with peers needs one, or the cluster secret.
+  std::string secret_file;  // the caller reads it into `recovery_key`
+  std::optional<crypto::RecoveryKey> recovery_key;
+  std::optional<BackedUpCluster> backup;
+  // A node with peers needs one of these three, or a secret.
   std::string certificate_file;
   std::string ca_directory;
   bool creates_ca = false;
@@ -43,7 +55,8 @@ struct Adoption {
   // The node before adopt(): its certificates may exist only while this object does.
   // Afterwards, load `config_file` instead.
   node::Config config;
-  bool can_reach_peers = true;  // false: `config` has no certificate that other nodes accept
+  bool can_reach_peers = true;    // false: `config` has no certificate that other nodes accept
+  std::optional<Error> obstacle;  // the plan is only a preview, and adopt() returns this
   std::string config_file;
   std::shared_ptr<const AdoptionFiles> files;
 };
