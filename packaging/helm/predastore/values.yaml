@@ -7,6 +7,8 @@ confirmScaleDown: 0
 # An upgrade is rejected if it would stop a healthy pod while another pod is down. To upgrade anyway,
 # set this to the revision that the error names.
 forceUpgradeRevision: 0
+# An upgrade that changes auth.clusterSecret is rejected unless this is its revision.
+newSecretRevision: 0
 
 image:
   # For your own build, name its registry, or load it into the nodes under this name.
@@ -21,7 +23,7 @@ existingSecret: ""
 auth:
   rootAccessKey: ""
   rootSecretKey: ""
-  clusterSecret: ""  # 32 or more random characters; see "Replacing the cluster secret" in the manual
+  clusterSecret: ""  # 32 or more random characters; see "Replace the cluster secret" in the manual
 
 buckets: []  # created if they are missing
 region: us-east-1

@@ -160,6 +160,7 @@ void QuicEndpoint::on_datagram(const SocketAddress& from, ByteSpan bytes, Instan
     return;
   }
   const auto first = admission_.first_packet(bytes, from, now);
+  if (first && options_.on_dialed) options_.on_dialed(from);
   if (first) accept_connection(*first, from, bytes, now);
 }
 
@@ -312,7 +313,6 @@ void QuicEndpoint::on_ready(QuicConnection& connection) {
     note_reached(key, connection.remote().to_string());
     return;
   }
-  if (options_.on_accepted) options_.on_accepted(connection.remote());
   // Voters dial from the port at which they listen. A node that has lost the metadata, or has an
   // old copy of it, knows no address of them, and must answer all the same to get what it lacks.
   if (key.second == Lane::raft && !addresses_.contains(key.first))

@@ -32,9 +32,9 @@ struct QuicOptions {
   std::function<bool(const crypto::Holder&)> admits;
   // How people call a node, for the log. Empty, or an empty answer: its id is shown.
   std::function<std::string(NodeId)> name_of;
-  // Called with the address of each authenticated node that connects. It must not call the
-  // transport. May be empty.
-  std::function<void(const SocketAddress&)> on_accepted;
+  // Called with the verified address of each client, before it is authenticated. It must not call
+  // the transport. May be empty.
+  std::function<void(const SocketAddress&)> on_dialed;
 
   std::uint64_t stream_window_bytes =
       1024 * 1024;  // what a peer may send of one stream ahead of its reader

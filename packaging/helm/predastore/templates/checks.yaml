@@ -39,8 +39,8 @@
 {{- end }}
 {{- if .Values.auth.clusterSecret }}
   {{- with lookup "v1" "Secret" .Release.Namespace $name | dig "data" "cluster-secret" "" }}
-    {{- if ne (b64dec .) $.Values.auth.clusterSecret }}
-      {{- fail (printf "auth.clusterSecret cannot change. Use the value in the Secret %s." $name) }}
+    {{- if and (ne (b64dec .) $.Values.auth.clusterSecret) (ne $.Release.Revision (int $.Values.newSecretRevision)) }}
+      {{- fail (printf "auth.clusterSecret cannot change before `predastore secret confirm --replace` has accepted the new value. If it has, pass --set newSecretRevision=%d. Otherwise use the value in the Secret %s." $.Release.Revision $name) }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -34,6 +34,7 @@ constexpr Duration kDiscoveryLogInterval = 10s;
 constexpr Duration kMemberWait = 10s;
 constexpr Duration kMemberPollInterval = 20ms;
 constexpr std::size_t kNodeListMaxBytes = std::size_t{4} << 20U;
+constexpr std::size_t kCallersMax = 256;
 constexpr unsigned kUninitializedStatus = 503;
 
 // The response to every admin request while a peer waits for its cluster.
@@ -132,7 +133,8 @@ class Discovery {
   }
 
   // A list of one peer may predate the growth of the cluster. Its members then dial the founder at
-  // this address.
+  // this address. A caller counts even if its handshake fails: after a replacement of the secret,
+  // it expects another node id or CA.
   Task<Result<void>> listen_for_members(std::string host) {
     const HostPort own{std::move(host), parse_host_port(candidate_.cluster_address).value().port};
     const node::ListenAddress at = co_await node::find_listen_address(env_, own.to_string());
@@ -140,8 +142,8 @@ class Discovery {
     net::QuicOptions options = founder_;
     options.listen_host = at.host;
     options.listen_port = at.port;
-    options.on_accepted = [this](const net::SocketAddress& member) {
-      callers_.insert(url_host(host_part(member.to_string())));
+    options.on_dialed = [this](const net::SocketAddress& member) {
+      if (callers_.size() < kCallersMax) callers_.insert(url_host(host_part(member.to_string())));
     };
     PREDA_CO_TRY(const auto transport,
                  co_await net::open_quic_transport(env_, io_, std::move(options)));

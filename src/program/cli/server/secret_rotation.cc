@@ -9,8 +9,18 @@
 #include "env/text_file.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/keys/derived_identity.h"
+#include "procedures/recovery/found_keys.h"
 
 namespace predastore::cli {
+namespace {
+
+// Whether `secret confirm` has made the node's cluster secret the current one.
+bool is_confirmed_secret(const ServerSettings& settings, const node::Config& config) {
+  const auto key = crypto::RecoveryKey::parse(settings.cluster_secret.reveal());
+  return key && kms::check_secret(procedures::load_node_kit(config), *key);
+}
+
+}  // namespace
 
 Result<std::string> derive_trusted_cas(const ServerSettings& settings) {
   PREDA_TRY(const auto own, procedures::derive_authority(settings.cluster_secret));
@@ -29,12 +39,17 @@ Result<void> check_cluster_secret(const ServerSettings& settings, const node::Co
   const bool trusts_secret = crypto::is_signed_by(wanted, ca_pem);
   const bool keeps_issuer = crypto::is_signed_by(ca_pem, wanted);
   if (keeps_issuer && (trusts_secret || settings.peers.size() == 1)) return {};
+  if (!keeps_issuer && is_confirmed_secret(settings, config)) return {};
+  const auto key = crypto::RecoveryKey::parse(settings.cluster_secret.reveal());
   const char* advice =
-      "Restore the original secret; if there was none, unset it and PREDASTORE_PEERS";
+      "Restore the original secret; if there was none, unset it and PREDASTORE_PEERS. If it is "
+      "lost, see \"The secret is lost\" in the guide \"Recovery\"";
   if (keeps_issuer) {
     advice =
         "First restart every peer with the old secret, and the new one in "
         "PREDASTORE_CLUSTER_SECRET_NEXT";
+  } else if (key && procedures::load_node_kit(config).record.has_replaced(key->public_key())) {
+    advice = "This secret was replaced. Use the current one";
   } else if (trusts_secret) {
     advice =
         "Set PREDASTORE_CLUSTER_SECRET_PREVIOUS to the old secret until every peer has restarted";
@@ -52,7 +67,9 @@ bool has_changed_secrets(const ServerSettings& settings, const node::Config& con
   if (settings.peers.empty()) return false;
   const auto wanted = derive_trusted_cas(settings);
   const auto stored = load_text(config.ca_file);
-  if (!wanted || !stored || !crypto::is_signed_by(*stored, *wanted)) return false;
+  if (!wanted || !stored) return false;
+  if (!crypto::is_signed_by(*stored, *wanted))
+    return !crypto::is_signed_by(*wanted, *stored) && is_confirmed_secret(settings, config);
   return !std::ranges::equal(crypto::split_certificates(*wanted),
                              crypto::split_certificates(*stored), crypto::is_signed_by);
 }
@@ -61,13 +78,20 @@ bool has_changed_secrets(const ServerSettings& settings, const node::Config& con
 Result<void> apply_cluster_secrets(const ServerSettings& settings, const node::Config& config) {
   PREDA_TRY(const auto authority, procedures::derive_authority(settings.cluster_secret));
   PREDA_TRY(const std::string stored, load_text(config.ca_file));
+  PREDA_TRY(const std::string wanted, derive_trusted_cas(settings));
+  // The other peers may not trust the new CA yet, so the node keeps its certificate.
+  if (!crypto::is_signed_by(stored, wanted)) {
+    fmt::print(stderr,
+               "accepted the new cluster secret. When all peers run with it, run `predastore cert "
+               "rotate switch` on each\n");
+    return host_files().replace(config.ca_file, stored + authority.cert_pem(), kPublicFile);
+  }
   if (!crypto::is_signed_by(stored, authority.cert_pem())) {
     PREDA_TRY(const auto pair, procedures::issue_for_node(config, authority));
     PREDA_CHECK(procedures::install_authority(host_files(), config, authority));
     PREDA_CHECK(procedures::install_node_pair(host_files(), config, pair));
     fmt::print(stderr, "issued new keys and certificates from the new cluster secret\n");
   }
-  PREDA_TRY(const std::string wanted, derive_trusted_cas(settings));
   return host_files().replace(config.ca_file, wanted, kPublicFile);
 }
 

@@ -10,7 +10,8 @@ namespace predastore::cli {
 // The CA of the cluster secret, followed by those of the next and the previous secret.
 Result<std::string> derive_trusted_cas(const ServerSettings& settings);
 
-// InvalidArgument unless the secrets continue from the node's `ca_pem` without skipping a step.
+// InvalidArgument unless the secrets continue from the node's `ca_pem` without skipping a step,
+// or the cluster has confirmed the secret.
 Result<void> check_cluster_secret(const ServerSettings& settings, const node::Config& config,
                                   const std::string& ca_pem);
 bool has_changed_secrets(const ServerSettings& settings, const node::Config& config);
