@@ -7,11 +7,12 @@ import subprocess
 import unittest
 
 import harness
+import manual
 from harness import KIB, Ledger, Pattern, wait_for
 from package_machines import SERVICE_USER, PackageMachines
 
 
-class Adoption(unittest.TestCase):
+class AdoptionTest(unittest.TestCase):
     def install(self, count, drives=""):
         machines = self.machines = PackageMachines()
         self.addCleanup(machines.close)
@@ -39,6 +40,8 @@ class Adoption(unittest.TestCase):
         self.assertEqual(harness.sha256_of_tree(self.machines.path(number, "etc")), before)
         return done.stderr
 
+
+class Adoption(AdoptionTest):
     def certify(self, number, advice):
         """Runs the `cert issue` that an adoption has printed, and adopts with its files."""
         machines, name = self.machines, f"n{number}"
@@ -52,13 +55,14 @@ class Adoption(unittest.TestCase):
         machines = self.install(1)
         saved = machines.path(1, "lib/drives/0/metadata/node")
         wait_for("the members are saved", (saved / "predastore.toml.members").exists)
-        self.assertEqual(list(saved.glob("*key*")), [])
+        self.assertEqual([path.name for path in saved.glob("*key*")], ["keyring"])
         self.assertIn("Stop that server", self.rejection(1, "node", "adopt", "--new-ca"))
         machines.stop(1)
         machines.erase(1, "etc", user=SERVICE_USER + 1)
         error = self.rejection(1, "cluster", "init", "--host", "127.0.0.1", "--no-start")
         self.assertIn("predastore recover", error)
-        machines.run(1, "node", "adopt", "--keyring", "keyring")
+        self.assertIn("2 needed, 0 missing", machines.run(1, "recover").stdout)
+        machines.run(1, "node", "adopt")
         self.assertEqual(machines.path(1, "etc/ca.key").stat().st_uid, 0)
         machines.start(1)
         self.verify(1)
@@ -68,6 +72,11 @@ class Adoption(unittest.TestCase):
         machines.stop(1)
         machines.erase(1, "etc")
         machines.path(1, "lib/drives/0/metadata/node/secrets.seal").unlink()
+        machines.path(1, "lib/drives/0/metadata/node/keyring").unlink()
+        preview = machines.run(1, "recover").stdout
+        self.assertRegex(preview, "missing key +master key default:1 .*the bucket data")
+        self.assertRegex(preview, "missing key +sealing key")
+        self.assertNotRegex(preview, "would be lost +nothing")
         machines.run(1, "node", "adopt", "--keyring", "keyring")
         self.assertNotIn("sealing", machines.path(1, "etc/keyring").read_text())
         machines.start(1)
@@ -123,6 +132,72 @@ class Adoption(unittest.TestCase):
         machines.start(1, 2, 3)
         self.verify(3)
         machines.run(1, "node", "token", "n4", "--host", "127.0.0.4")
+
+
+class SecretTest(AdoptionTest):
+    def confirm_and_rotate(self):
+        """The secret predates the CA, the master key and the sealing key."""
+        machines = self.machines
+        machines.run(1, "secret", "create", "secret")
+        machines.run(1, "secret", "confirm", "secret")
+        secret = machines.path(1, "secret").read_text().strip()
+        cluster = machines.wait_healthy()["cluster_id"]
+        machines.run(1, "cert", "init", "--ca", "new", "--cluster-id", cluster)
+        for number in machines.servers:
+            machines.path(number, "secret").write_bytes(f"{secret}\r\n".encode())
+            if number > 1:
+                shutil.copytree(machines.path(1, "new"), machines.path(number, "new"))
+        for step in ("trust", "switch", "finish"):
+            for number in machines.servers:
+                machines.run(number, "cert", "rotate", step, "--ca", "new")
+        machines.run(1, "cluster", "set", "--encryption", "on")
+        machines.run(1, "kms", "rotate", "default", "--wait")
+        self.inline = Ledger()
+        self.inline.put(machines.boto3(1), "data", "inline", Pattern(4, 100),
+                        ServerSideEncryption="AES256")
+        machines.run(1, "meta", "backup", "backup")
+
+    def follow(self, number, title):
+        """Runs the first command of a procedure."""
+        line = manual.blocks("guides/metadata.md", title)[0]
+        for example, value in (("/mnt/safe/recovery-secret", "secret"), ("\\\n", ""),
+                               ("/mnt/backup/metadata", "backup"), ("10.0.0.1", "127.0.0.1")):
+            line = line.replace(example, value)
+        return self.machines.run(number, *line.split()[1:]).stdout
+
+    def check_ca(self, number=1, directory="etc"):
+        self.assertEqual(self.machines.path(number, f"{directory}/ca.key").read_text(),
+                         self.machines.path(1, "new/ca.key").read_text())
+
+    def restore_the_backup_alone(self):
+        machines = self.machines
+        machines.kill(*machines.servers)
+        machines.erase(1, "etc", "lib", "mnt")
+        self.assertNotIn("MISSING", self.follow(1, "Restore a backup on a new machine"))
+        machines.start(1)
+        self.check_ca()
+        self.inline.verify(machines.boto3(1))
+        machines.report("key ls")
+
+
+class OneMachineWithSecret(SecretTest):
+    def test_the_drive_or_a_backup_restores_everything(self):
+        machines = self.install(1)
+        self.confirm_and_rotate()
+        machines.stop(1)
+        machines.erase(1, "etc")
+        preview = machines.run(1, "recover", check=False).stdout
+        self.assertRegex(preview, "missing key +master key default:2 .*the bucket data")
+        self.assertIn("--secret-file", self.rejection(1, "recover", "--yes"))
+        machines.path(1, "typo").write_text(machines.path(1, "secret").read_text().strip()[:-1])
+        self.assertIn("mistyped", self.rejection(1, "recover", "--secret-file", "typo", "--yes"))
+        done = machines.run(1, "recover", "--secret-file", "secret", "--yes")
+        self.assertIn(" 0 missing", done.stdout)
+        machines.start(1)
+        self.check_ca()
+        self.verify(1)
+        self.restore_the_backup_alone()
+        self.inline.put(machines.boto3(1), "data", "later", Pattern(5, 200 * KIB))
 
 
 if __name__ == "__main__":

@@ -141,18 +141,18 @@ class ClusterSecret(test_peers.PodTest):
         self.assertEqual(self.node_ids(), ids)
         self.ledger.verify(s3_client(self.address(3)))
 
-        # Without the secret, the keys need two volumes.
+        # Without the secret, not even all volumes reveal a key.
         kill(self.pods[1])
         done = self.execute([BINARY, "cert", "decrypt", "volume-1/node.key"], {})
-        self.assertIn("PRIVATE KEY", done.stdout)
+        self.assertIn("encrypted", done.stderr)
         (self.base / "apart").mkdir()
         alone = volumes[0].rename(self.base / "apart/volume")
         decrypt = [BINARY, "cert", "decrypt", alone / "node.key"]
         self.assertIn("encrypted", self.execute(decrypt, {"PREDASTORE_CLUSTER_SECRET": old}).stderr)
         done = self.execute([BINARY, "recover", alone, "--yes"], {})
         self.assertIn("encrypted with the cluster secret", done.stderr)
-        shutil.copy(volumes[1] / "bundle.shares", alone / "peer.shares")
-        self.assertIn("PRIVATE KEY", self.execute(decrypt, {}).stdout)
+        done = self.execute(decrypt, {"PREDASTORE_CLUSTER_SECRET": new})
+        self.assertIn("PRIVATE KEY", done.stdout)
 
 
 if __name__ == "__main__":

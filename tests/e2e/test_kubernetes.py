@@ -32,7 +32,9 @@ GUIDE = "guides/kubernetes.md"
 KUBECTL = """#!/bin/sh -e
 uid() { "$KUBECTL" get pod "$1" --output 'jsonpath={.metadata.uid}'; }
 case $1 in
-  exec) pod=$(uid "$2"); shift 3; exec podman exec "$pod" "$@" ;;
+  exec) pod=$(uid "$2"); shift 2; input=
+        if [ "$1" = -i ]; then input=-i; shift; fi
+        shift; exec podman exec $input "$pod" "$@" ;;
   logs) exec podman logs "$2" "$(uid "$3")" ;;
   *) exec "$KUBECTL" "$@" ;;
 esac
@@ -153,6 +155,15 @@ class Kubernetes(unittest.TestCase):
         kept = self.api.get(f"secrets/{NAME}")["data"]["cluster-secret"]
         self.assertEqual(base64.b64decode(kept).decode(), CLUSTER_SECRET)
         self.deploy("install", auth=AUTH)
+        self.verify()
+
+    def test_the_cluster_secret_is_replaced(self):
+        self.install()
+        self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB),
+                        ServerSideEncryption="AES256")
+        with self.traffic():
+            self.follow("Replace the cluster secret")
+        self.delete_volume(0)
         self.verify()
 
     def test_one_pod_recovers_the_metadata_while_the_others_run(self):

@@ -18,7 +18,6 @@ from harness import KIB, Ledger, Pattern
 from lost_metadata import wait_for_recovery_point
 from manual_machines import DirectoryMachines, Machines, Shell
 from observe import EXIT_DEGRADED
-from test_key_bundles import is_encrypted
 from test_manual_operate import steps
 
 LARGE = 200 * KIB
@@ -174,7 +173,6 @@ class DivergedCopies(Procedure):
 
     def wait_for_copies(self) -> None:
         self.first.wait("predastore status | grep 'any 1 drive; no node'", seconds=600)
-        harness.wait_for("keys are encrypted", lambda: is_encrypted(self.first.directory / "lib"))
 
     def choose(self, index: int, obstacle: str = "") -> None:
         """`obstacle` is the log message of a server that needs the confirmation."""
@@ -444,8 +442,9 @@ class ClusterSecret(Procedure):
         node.run("systemctl restart predastore")
 
     def test_a_peer_misses_the_replacement(self) -> None:
-        section = ("guides/secrets.md", "Replace the cluster secret")
-        stages = manual.blocks(*section, "ini")
+        """With the variables of release 0.6.0."""
+        name = "PREDASTORE_CLUSTER_SECRET"
+        stages = [f"{name}=OLD {name}_NEXT=NEW", f"{name}=NEW {name}_PREVIOUS=OLD", f"{name}=NEW"]
         first, second, third = self.nodes
         self.restart(third, stages[1])
         self.expect_exit(third, "First restart every peer with the old secret")
@@ -459,23 +458,8 @@ class ClusterSecret(Procedure):
         for stage in stages:
             self.restart(third, stage)
             third.run("predastore health --live --wait 120")
-        self.assertNotIn("ca_rotation", first.wait(*manual.steps(*section)))
+        self.assertNotIn("ca_rotation", first.wait("predastore status --wait 10m"))
         self.verify(3)
-
-    def test_the_secret_is_lost(self) -> None:
-        volumes = [node.directory / "lib" for node in self.nodes]
-        harness.wait_for("keys are encrypted", lambda: all(map(is_encrypted, volumes)))
-        self.everywhere(STOP)
-        for node in self.nodes:
-            node.run(f"cp -p ../m{node.number % 3 + 1}/lib/bundle.shares lib/peer.shares")
-        for node in self.nodes:
-            self.restart(node, "")
-        self.wait_ready()
-        self.everywhere("rm lib/peer.shares")
-        for node in self.nodes:
-            self.restart(node, "")
-            node.wait_ready()
-        self.verify()
 
 
 if __name__ == "__main__":

@@ -110,6 +110,23 @@ class Roles(harness.ClusterTest):
         own = re.search(r"serial +(\w+)", run("cert", "show", self.cluster.dir / "operator.pem").stdout)[1]
         self.assertEqual(run("cert", "revoke", own, "--dir", self.cluster.dir, check=False).returncode, 1)
 
+    def test_an_operator_is_revoked_by_name(self):
+        run, directory = self.cluster.run, ("--dir", self.cluster.dir)
+        run("cert", "operator", "laptop", *directory, "--out", self.keys / "laptop")
+
+        def status():
+            connection = http.client.HTTPSConnection(
+                "127.0.0.1", self.port, context=self.context(self.keys / "laptop"), timeout=30)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/v1/certificates")
+            return connection.getresponse().status
+        for mistake in ("laptop.pem", "AB" * 16, "first"):
+            self.assertNotEqual(
+                run("cert", "revoke", mistake, *directory, check=False).returncode, 0, mistake)
+        self.assertEqual(status(), 200)
+        self.assertIn("laptop", run("cert", "revoke", "laptop", *directory).stdout)
+        harness.wait_for("the operator is rejected", lambda: status() == 403)
+
     def shorten(self, path):
         """A certificate for the same node and key, with ten days left."""
         name = re.search(r"\((\S+)\)", self.cluster.run("cert", "show", path).stdout)[1]

@@ -6,11 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/text.h"
 #include "cluster/members/members_file.h"
 #include "crypto/self_renewal.h"
 #include "drives/drive_edit.h"
 #include "drives/drive_sections.h"
 #include "env/config_files.h"
+#include "procedures/keys/ca_files.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/adopt_drives.h"
 #include "procedures/recovery/adopt_files.h"
@@ -87,6 +89,17 @@ class AdoptionTest : public ::testing::Test {
     fs::copy(at("backup"), at("etc"));
     options_.drives.clear();
   }
+  static crypto::RecoveryKey new_secret(const ClusterId& cluster) {
+    return crypto::RecoveryKey::parse(crypto::generate_recovery_secret(cluster).value().reveal())
+        .value();
+  }
+  // With the CA and one master key.
+  kms::RecoveryKit kit_for(const crypto::RecoveryKey& secret) const {
+    kms::RecoveryKit kit{.record = {to_hex(config_.cluster_id.span()), secret.public_key(), 1}};
+    kit.add(kms::wrap_authority(kit.record, load_authority(at("backup")).value()).value());
+    kit.add(kms::wrap_entry(kit.record, kms::generate_keyring_entry("default").value()).value());
+    return kit;
+  }
   std::string at(const std::string& name) const { return base_ + "/" + name; }
   std::string text(const std::string& name) const { return load_text(at(name)).value(); }
   std::string run() const {
@@ -162,6 +175,53 @@ TEST_F(AdoptionTest, a_backup_of_the_ca_authorizes_the_node) {
   EXPECT_TRUE(is_trusted_by("backup"));
   EXPECT_TRUE(fs::exists(at("etc/operator.key")));
   EXPECT_FALSE(fs::exists(at("etc/ca.key")));
+}
+
+TEST_F(AdoptionTest, a_ca_that_the_node_does_not_trust_needs_confirmation) {
+  const auto other = crypto::CertificateAuthority::create(config_.cluster_id).value();
+  ASSERT_TRUE(create_authority_files(host_files(), at("other"), other));
+  options_.ca_directory = at("other");
+  expect_rejection("no longer or not yet trusts");
+  options_.creates_ca = true;
+  ASSERT_EQ(run(), "");
+  EXPECT_TRUE(is_trusted_by("other"));
+}
+
+TEST_F(AdoptionTest, only_the_current_secret_restores_the_ca_and_the_keys) {
+  const auto current = new_secret(config_.cluster_id);
+  const auto replaced = new_secret(config_.cluster_id);
+  kms::RecoveryKit kit = kit_for(current);
+  kit.record.generation = 2;
+  kit.record.replaced = {replaced.public_key()};
+  std::ofstream{at("a/metadata/node/recovery.kit")} << kms::encode_kit(kit);
+  std::ofstream{at("b/metadata/node/recovery.kit")} << kms::encode_kit(kit_for(replaced));
+  expect_rejection("need its recovery secret");
+  add_peer();
+  options_.recovery_key = replaced;
+  expect_rejection("was replaced");
+  options_.recovery_key = new_secret(ClusterId{});
+  expect_rejection("another cluster");
+  options_.recovery_key = current;
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(text("etc/ca.key"), text("backup/ca.key"));
+  EXPECT_NE(crypto::holder_of(text("etc/operator.pem")).value().name, "first");
+  EXPECT_EQ(load_keyring_file(at("etc/keyring")).value().entries.size(), 1U);
+}
+
+TEST_F(AdoptionTest, a_backup_configures_the_member_with_this_address) {
+  const auto secret = new_secret(config_.cluster_id);
+  const node::NodeEntry second = entry_at({"127.0.0.2"}, "n2");
+  options_.recovery_key = secret;
+  options_.backup = BackedUpCluster{};
+  expect_rejection("another cluster");
+  options_.backup =
+      BackedUpCluster{config_.cluster_id, {config_.nodes.front(), second}, kit_for(secret)};
+  options_.drives.clear();
+  options_.host = "127.0.0.2";
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(adopted().node_id, second.id);
+  EXPECT_TRUE(is_trusted_by("backup"));
+  EXPECT_TRUE(fs::exists(at("etc/predastore.toml.members")));
 }
 
 TEST_F(AdoptionTest, a_certificate_must_name_the_node) {

@@ -37,6 +37,9 @@ class RecoverCommand {
     return try_run(life_.host.process, check_and_close(), deadline).value();
   }
 
+  kms::Keyring keys;                      // that the operator supplies
+  std::vector<backup::NeededKey> needed;  // after a restore
+
  private:
   Task<bool> check_and_close() {
     const drives::MakeDrive plain_access;
@@ -65,11 +68,14 @@ class RecoverCommand {
           journal::cutoff_for_recovery(sources, env_.clock.wall_now(), accepts_loss);
       PREDA_CO_CHECK(co_await procedures::create_group(env_, config_, open_kv_, cutoff, groups));
     } else if (plan.step == journal::RecoveryStep::restore) {
-      journal::PieceReader reader{env_.clock, config_.cluster_id, client_, {}};
+      const journal::UnwrapKey unwrap =
+          std::bind_front(journal::fetch_journal_key, &env_.clock, &client_, options_, keys);
+      journal::PieceReader reader{env_.clock, config_.cluster_id, client_, unwrap};
       journal::DriveRestore restore{env_, reader, [](std::uint64_t, std::uint64_t) {}};
       const journal::RestoreTarget newest;
       PREDA_CO_TRY(auto verified, co_await restore.verify(sources.scan.catalog, newest));
       if (sources.local.replica) journal::extend_by_log(verified, sources.local.replica->tail);
+      needed = verified.keys.needed_keys();
       PREDA_CO_CHECK(co_await procedures::replace_by_journal(env_, config_, open_kv_, &restore,
                                                              verified, groups, ignore));
     }
