@@ -2,17 +2,21 @@
 //
 // A step is "CALL PATH". Those that match the regular expression KILL_PATTERN are counted, and step
 // KILL_STEP is printed instead of executed. With BASIC_FILE_SYSTEM, hard links and the flags of
-// renameat2 are unsupported.
+// renameat2 are unsupported. With DATA_STEPS, fdatasync and unlinkat are steps too.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <regex.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
@@ -20,9 +24,23 @@
 static regex_t pattern;
 static atomic_int steps_left;
 
+// The syncs of a ring would bypass this library.
+static void disable_io_uring(void) {
+  struct sock_filter rules[] = {
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),  // the number of the call
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1),
+      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+  };
+  const struct sock_fprog program = {sizeof rules / sizeof rules[0], rules};
+  if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) abort();
+  if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) abort();
+}
+
 __attribute__((constructor)) static void configure(void) {
   if (getenv("KILL_STEP") == NULL) return;
   if (regcomp(&pattern, getenv("KILL_PATTERN"), REG_EXTENDED | REG_NOSUB) != 0) abort();
+  if (getenv("DATA_STEPS") != NULL) disable_io_uring();
   steps_left = atoi(getenv("KILL_STEP"));
 }
 
@@ -49,6 +67,16 @@ ssize_t write(int fd, const void* bytes, size_t size) {
 int fsync(int fd) {
   step_on_descriptor("sync", fd);
   return NEXT(fsync)(fd);
+}
+
+int fdatasync(int fd) {
+  if (getenv("DATA_STEPS") != NULL) step_on_descriptor("datasync", fd);
+  return NEXT(fdatasync)(fd);
+}
+
+int unlinkat(int fd, const char* name, int flags) {
+  if (getenv("DATA_STEPS") != NULL) step("unlinkat", name);
+  return NEXT(unlinkat)(fd, name, flags);
 }
 
 int fchown(int fd, uid_t user, gid_t group) {

@@ -36,7 +36,7 @@ def contents(store):
 
 
 @minio_server.needs_minio
-class Conversion(DeclaredServerTest):
+class ConversionTest(DeclaredServerTest):
     def write_volumes(self, drives=1, size=MIB, key="large", **variables):
         self.minio = minio_server.MinioServer(drives=drives, is_plain=True, variables=variables)
         self.addCleanup(self.minio.close)
@@ -99,6 +99,17 @@ class Conversion(DeclaredServerTest):
         self.assertRegex(self.command("server", code=1), pattern)
         self.assertFalse(any((drive / ".predastore").exists() for drive in self.drives))
 
+    def expect_finding(self, text):
+        status = [BINARY, "status", "--dir", self.drives[0]]
+        self.wait_for(text, lambda: text in self.execute(status, {}).stdout)
+
+    def advice(self, **variables):
+        """The variables that a failing start advises."""
+        message = self.command("server", code=1, **variables)
+        return dict(re.findall(r"(PREDASTORE_\w+)=([\w-]+)", message))
+
+
+class Conversion(ConversionTest):
     def test_an_erasure_set_is_converted_across_a_kill_and_then_removed(self):
         self.write_volumes(drives=4, size=30 * MIB)
         shutil.rmtree(self.drives[0])
@@ -109,9 +120,9 @@ class Conversion(DeclaredServerTest):
         kill(first)
         server = self.serve(MINIO_DEFAULT_BUCKETS="photos")
         self.assertEqual(contents(self.store), self.expected)
-        self.assertRegex(self.remove(code=1), "(?s)the loss of one drive.*pass --yes")
-        status = [BINARY, "status", "--dir", self.drives[0]]
-        self.wait_for("the notice", lambda: "files still take" in self.execute(status, {}).stdout)
+        self.assertIn("pass --yes", self.remove(code=1))
+        self.expect_finding("(2+2")
+        self.expect_finding("files still take")
         self.assertEqual(self.minio_files(), before)
 
         (self.drives[0] / "later").mkdir()
@@ -187,11 +198,29 @@ class Conversion(DeclaredServerTest):
         self.assertEqual(contents(self.store), self.expected | {"photos": {}})
         self.assertIn("only copy", self.remove("--yes", code=1))
 
+    def test_consent_to_the_plan_covers_no_later_loss(self):
+        self.write_volumes()
+        (self.drives[0] / "data/link").symlink_to("a")
+        (part,) = self.drives[0].glob("photos/large/*/part.1")
+        part.write_bytes(bytes(part.stat().st_size))
+        planned = self.advice()
+        on = {"PREDASTORE_MINIO_ACCEPT_LOSSES": "on"}
+        later = self.advice(**on)
+        self.assertNotEqual(later, planned)
+        self.assertEqual(self.advice(**on), later)  # a restart is no consent
+        self.assertEqual(self.advice(**planned), later)
+        self.serve(**later)
+        self.assertEqual(contents(self.store), self.expected | {"photos": {}})
+        self.expect_finding("the conversion omitted: 2")
+        listed = self.execute([BINARY, "import", "differences", "photos"], self.variables())
+        self.assertIn("large", listed.stdout)
+
     def test_plain_files_are_removed_only_if_all_were_converted(self):
         drive = self.base / "fs"
         for name, text in {
             ".minio.sys/format.json": '{"version":"1","format":"fs","id":"a","fs":{"version":"2"}}',
             "photos/a/b.txt": "object",
+            ".minio.sys/buckets/photos/a/b.txt/fs.json": f'{{"meta":{{"etag":"{"1" * 32}"}}}}',
             "notes.txt": "in no bucket",
         }.items():
             (drive / name).parent.mkdir(parents=True, exist_ok=True)
@@ -199,10 +228,14 @@ class Conversion(DeclaredServerTest):
         self.use([drive])
         server = self.serve()
         (drive / "photos/later").touch()
+        kill(server)
+        server = self.serve()
+        self.expect_finding("later changes")
         before = self.minio_files()
         self.assertIn("has changed", self.remove("--yes", code=1))
         self.assertEqual(self.minio_files(), before)
         (drive / "photos/later").unlink()
+        self.assertIn("other programs", self.remove(code=1))
         self.remove("--yes")
         self.assertCountEqual(os.listdir(drive), [".predastore", "notes.txt"])
         kill(server)
@@ -210,8 +243,12 @@ class Conversion(DeclaredServerTest):
         self.assertEqual(self.store.call("GET", "photos", "a/b.txt").body, b"object")
 
     def test_losses_need_consent_and_an_unknown_format_is_rejected(self):
-        self.write_volumes(key="table.csv", MINIO_COMPRESSION_ENABLE="on")
-        self.assert_rejected(r"(?s)table\.csv.*compress.*ACCEPT_LOSSES")
+        self.write_volumes(key="table.csv")
+        (part,) = self.drives[0].glob("photos/table.csv/*/part.1")
+        part.unlink()
+        self.assert_rejected(r"(?s)OMITTED.*table\.csv.*shards.*ACCEPT_LOSSES")
+        consent = {"PREDASTORE_MINIO_ACCEPT_LOSSES": "on", "PREDASTORE_MINIO_MOVE": "on"}
+        self.assertIn("move is not possible", self.command("server", code=1, **consent))
         file = self.drives[0] / ".minio.sys/format.json"
         text = file.read_text()
         file.write_text(text.replace("xl-single", "future"))
@@ -227,7 +264,10 @@ class Conversion(DeclaredServerTest):
         volume, _ = installed.make_roots(type(self), [])
         self.drives = [shutil.copytree(self.drives[0], volume / "data")]
         disks.mount("-o", "remount,size=170m", volume)
-        self.assert_rejected("of free space")
+        self.assert_rejected("of free space.*Even a move")
+        before = self.minio_files()
+        self.assertIn("the move needs", self.command("server", code=1, PREDASTORE_MINIO_MOVE="on"))
+        self.assertEqual(self.minio_files(), before)
         disks.mount("-o", "remount,size=2g", volume)
         # With its admin port taken, the start ends after the plan and before the copy.
         with socket.create_server(("127.0.0.1", self.port - 1200)):
