@@ -13,7 +13,8 @@ third cluster imports as many objects from MinIO's drives, with the same limit.
 Conversion: a server with the -minio image's settings starts on MinIO's three drives. Another starts
 on three empty drives, and imports from the running MinIO. Both compare only the listings, and are
 timed from their start until clients can write. From N to 10 N small objects, the conversion's
-memory must not grow beyond the import's.
+memory must not grow beyond the import's. A move, on a copy of the drives, must reach 0.6 of the
+conversion's speed. Four times the versions of one key may take at most five times as long.
 
 Exits with 1 if a copy is slower, or if its memory grows. A run takes about twelve minutes on two
 cores. It needs root, rclone, 18 GiB of disk space, and micromamba to install MinIO.
@@ -36,6 +37,8 @@ from common import machine, stores
 from common.options import Parser
 
 GROWTH_MAX_MIB = 24  # Two clusters with the same load differ by a write buffer or so.
+MOVE_SPEED_MIN = 0.6
+HISTORY_FACTOR_MAX = 5
 
 
 @dataclasses.dataclass(frozen=True)
@@ -180,7 +183,7 @@ class ImageServer(stores.Store):
     """One server as the -minio image runs it, on the three drives in `parent` or on new ones."""
 
     def __init__(
-        self, site: stores.Site, binary: pathlib.Path, parent: pathlib.Path | None
+        self, site: stores.Site, binary: pathlib.Path, parent: pathlib.Path | None, moves: bool
     ) -> None:
         super().__init__(site, "the image's server", 1)
         self.binary = binary
@@ -189,6 +192,7 @@ class ImageServer(stores.Store):
             "server",
             (parent or self.directory) / "drive{1...3}",
             PREDASTORE_MINIO_DEFAULTS="on",
+            PREDASTORE_MINIO_MOVE="on" if moves else "off",
             PREDASTORE_LISTEN=f"{self.hosts[0]}:{self.port}",
             MINIO_ROOT_USER=stores.ACCESS_KEY,
             MINIO_ROOT_PASSWORD=stores.SECRET_KEY,
@@ -210,58 +214,78 @@ class ImageServer(stores.Store):
         return False
 
 
-def measure_conversion(
-    site: stores.Site, binary: pathlib.Path, load: Workload, rounds: int
-) -> tuple[float, float]:
-    """Return the speed relative to the online import, and the memory beyond it in MiB."""
-    minio = stores.Minio(site, nodes=1)
-    minio.wait_until_writable(binary)
-    fill(minio, binary, load.bucket, f"{load.size_kib}KiB", load.objects, load.transfers)
-    expected = stores.client(minio).versions(load.bucket)
+@dataclasses.dataclass(frozen=True)
+class Sample:
+    seconds: float
+    memory_mib: float
 
-    def measure(converts: bool) -> tuple[float, float]:
+
+def measure_switch(
+    site: stores.Site, options: argparse.Namespace, minio: stores.Store, bucket: str
+) -> list[Sample]:
+    """Stop MinIO, and return the medians of the online import, the conversion and the move."""
+    expected = stores.client(minio).versions(bucket)
+
+    def measure(method: str) -> tuple[float, float]:
         with stores.new_site(site.directory) as own:
             own.host_count = site.host_count  # MinIO keeps its address
+            parent = None if method == "import" else own.directory / "source"
+            if parent:
+                shutil.copytree(minio.directory, parent)
+            subprocess.run(["sync", "--file-system", own.directory], check=True)
             start = time.monotonic()
-            server = ImageServer(own, binary, minio.directory if converts else None)
-            if not converts:
+            server = ImageServer(own, options.binary, parent, moves=method == "move")
+            if not parent:
                 server.import_from(minio)
             sample = time.monotonic() - start, server.peak_memory_mib()
-            copied = stores.client(server).versions(load.bucket)
-        if copied != expected or len(copied) != load.objects:
-            raise RuntimeError(f"the copy of {load.bucket} differs from its source")
-        for copy in minio.directory.glob("drive*/.predastore"):
-            shutil.rmtree(copy)
+            if not expected or stores.client(server).versions(bucket) != expected:
+                raise RuntimeError(f"the copy of {bucket} differs from its source")
         return sample
 
-    def medians(converts: bool) -> list[float]:
-        samples = [measure(converts) for _ in range(rounds)]
-        return [statistics.median(column) for column in zip(*samples, strict=True)]
+    def medians(method: str) -> Sample:
+        samples = [measure(method) for _ in range(options.rounds)]
+        return Sample(*(statistics.median(column) for column in zip(*samples, strict=True)))
 
-    online_seconds, online_mib = medians(converts=False)
+    online = medians("import")
     minio.kill_node()
-    seconds, mib = medians(converts=True)
-    print(
-        f"| {load.objects:,} × {load.title} | {seconds:.1f} s | {online_seconds:.1f} s"
-        f" | {online_seconds / seconds:.2f} | {mib:.0f} MiB | {online_mib:.0f} MiB |",
-        flush=True,
-    )
-    return online_seconds / seconds, mib - online_mib
+    return [online, medians("copy"), medians("move")]
 
 
 def compare_conversion(
-    options: argparse.Namespace, minio: pathlib.Path, small: Workload, large: Workload
+    options: argparse.Namespace, programs: pathlib.Path, small: Workload, large: Workload
 ) -> bool:
-    print("| Objects | Conversion | Online import | Speedup | Peak memory | Of the import |")
+    print(
+        "| Objects | Online import | Conversion | Move | Conversion / import | Move / conversion |"
+    )
     print("|---|---|---|---|---|---|")
-    results = []
-    for load in (small, dataclasses.replace(small, objects=10 * small.objects), large):
-        with stores.new_site(options.dir, minio) as site:
-            results.append(measure_conversion(site, options.binary, load, options.rounds))
-    speedups, excess = zip(*results, strict=True)
-    growth = excess[1] - excess[0]
-    print(f"\nGrowth beyond the import's: {growth:+.0f} MiB (limit: {GROWTH_MAX_MIB} MiB)\n")
-    return bool(min(speedups) >= 1 and growth <= GROWTH_MAX_MIB)
+    medium = Workload("1 MiB", 1024, 32 * large.objects, 8)
+    loads = [small, dataclasses.replace(small, objects=10 * small.objects), medium, large]
+    histories = [Workload("one key's version", 0, n * options.versions, 1) for n in (1, 4)]
+    met, excess, seconds = [], [], []
+    for load in loads + histories:
+        with stores.new_site(options.dir, programs) as site:
+            minio = stores.Minio(site, nodes=1)
+            minio.wait_until_writable(options.binary)
+            if load in histories:
+                client = stores.client(minio)
+                client.create_bucket(load.bucket, "Enabled")
+                for _ in range(load.objects):
+                    client.put(load.bucket, "key", b"version")
+            else:
+                size = f"{load.size_kib}KiB"
+                fill(minio, options.binary, load.bucket, size, load.objects, load.transfers)
+            online, copy, move = samples = measure_switch(site, options, minio, load.bucket)
+        ratios = online.seconds / copy.seconds, copy.seconds / move.seconds
+        cells = [f"{each.seconds:.1f} s, {each.memory_mib:.0f} MiB" for each in samples]
+        cells += [f"{ratio:.2f}" for ratio in ratios]
+        print(f"| {load.objects:,} × {load.title} | {' | '.join(cells)} |", flush=True)
+        met.append(ratios[0] >= 1 and ratios[1] >= MOVE_SPEED_MIN)
+        excess.append(copy.memory_mib - online.memory_mib)
+        seconds.append(copy.seconds)
+    growth, factor = excess[1] - excess[0], seconds[-1] / seconds[-2]
+    print(f"\nMemory growth beyond the import's: {growth:+.0f} MiB (limit: {GROWTH_MAX_MIB} MiB)")
+    print(f"Four times the versions: {factor:.1f} times as long (limit: {HISTORY_FACTOR_MAX})\n")
+    return all(met) and growth <= GROWTH_MAX_MIB and factor <= HISTORY_FACTOR_MAX
 
 
 def parse_options() -> argparse.Namespace:
@@ -272,6 +296,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_count("--rounds", 3, "runs of each program")
     parser.add_count("--small-objects", 4000, "the number of 4 KiB objects")
     parser.add_count("--large-objects", 12, "the number of 64 MiB objects")
+    parser.add_count("--versions", 500, "the versions of one key in the conversion part")
     parser.add_count("--memory-objects", 10_000, "N of the memory part")
     return parser.parse_args()
 
