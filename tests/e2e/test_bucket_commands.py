@@ -113,6 +113,7 @@ class BucketCommands(OneServerTest):
             ("POST", "v1/buckets/data", {"versioning": True}),
             ("POST", "v1/buckets/data/rules/remove", {"id": "a", "lifecycle": {}}),
             ("POST", "v1/accounts/root/apply", {"buckets": {"data": {"lifecycle": {}}}}),
+            ("POST", "v1/accounts/root/apply", {"sso": {"key_days": 1}}),
         ):
             self.assertEqual(browser.request(*request).status, 403, request)
         shown = browser.request("GET", "v1/buckets/data", None)
