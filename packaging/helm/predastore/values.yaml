@@ -28,7 +28,8 @@ auth:
 buckets: []  # created if they are missing
 region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
-# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY). For example:
+# The text of a TOML file that each node applies when it starts, and when the text changes
+# (PREDASTORE_APPLY). Only a change from or to an empty text restarts the pods. For example:
 #   apply: |
 #     [buckets.logs]
 #     versioning = true

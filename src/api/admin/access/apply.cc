@@ -374,7 +374,8 @@ Task<Result<void>> plan_declared_buckets(const ApplyTarget& target,
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                                                  const api::Manifest& declared) {
   if (declared.sso && target.caller != nullptr)
-    co_return make_error(ErrorCode::Unauthorized, "a change of single sign-on requires a certificate");
+    co_return make_error(ErrorCode::Unauthorized,
+                         "a change of single sign-on requires a certificate");
   api::Manifest manifest = declared;
   PREDA_CO_TRY(const auto before, co_await target.identities.latest(target.deadline()));
   if (!before->is_enabled() && needs_access_control(manifest))
