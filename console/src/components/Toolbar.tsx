@@ -10,7 +10,7 @@ interface Props {
   /** Further filters, next to the search field. */
   filters?: ComponentChildren;
   /** Counts and buttons, at the end. */
-  children: ComponentChildren;
+  children?: ComponentChildren;
 }
 
 /** The first row of a flush card that contains a list. */

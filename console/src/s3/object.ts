@@ -1,7 +1,7 @@
 // Requests for one object or version.
 import { currentUser } from "../api/session";
 import { type S3Request, hasStatus, request, requestXml, s3Url } from "./request";
-import type { Tag } from "./settings";
+import { type Tag, tagsOf } from "./settings";
 import { childrenOf, textOf, toXml } from "./xml";
 
 export interface ObjectId {
@@ -109,10 +109,7 @@ export async function createFolder(bucket: string, prefix: string): Promise<void
 }
 
 export async function getTags(id: ObjectId): Promise<Tag[]> {
-  const tagging = await requestXml(target(id, { tagging: "" }));
-  return childrenOf(tagging, "TagSet")
-    .flatMap((set) => childrenOf(set, "Tag"))
-    .map((tag) => ({ Key: textOf(tag, "Key"), Value: textOf(tag, "Value") }));
+  return tagsOf(await requestXml(target(id, { tagging: "" })));
 }
 
 export async function putTags(id: ObjectId, tags: Tag[]): Promise<void> {

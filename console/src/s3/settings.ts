@@ -1,6 +1,6 @@
 // Buckets, and their settings in the JSON form of the AWS CLI.
 import { hasStatus, request } from "./request";
-import { parseXml, toJson, toXml } from "./xml";
+import { childrenOf, parseXml, textOf, toJson, toXml } from "./xml";
 
 export interface Tag {
   Key: string;
@@ -28,6 +28,7 @@ export interface Transition {
   Days?: number;
   Date?: string;
   NoncurrentDays?: number;
+  NewerNoncurrentVersions?: number;
   StorageClass: string;
 }
 
@@ -156,6 +157,22 @@ export async function getPolicy(bucket: string): Promise<string> {
 
 export async function putPolicy(bucket: string, policy: string): Promise<void> {
   await request({ method: "PUT", bucket, query: { policy: "" }, body: policy });
+}
+
+export function tagsOf(tagging: Element): Tag[] {
+  return childrenOf(tagging, "TagSet")
+    .flatMap((set) => childrenOf(set, "Tag"))
+    .map((tag) => ({ Key: textOf(tag, "Key"), Value: textOf(tag, "Value") }));
+}
+
+export async function getBucketTags(bucket: string): Promise<Tag[]> {
+  const response = await getIfSet(bucket, "tagging");
+  return response ? tagsOf(parseXml(await response.text())) : [];
+}
+
+export async function putBucketTags(bucket: string, tags: Tag[]): Promise<void> {
+  const body = tags.length > 0 ? toXml("Tagging", { TagSet: { Tag: tags } }) : undefined;
+  await request({ method: body ? "PUT" : "DELETE", bucket, query: { tagging: "" }, body });
 }
 
 export async function createBucket(bucket: string, hasObjectLock: boolean): Promise<void> {

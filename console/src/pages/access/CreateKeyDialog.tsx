@@ -16,7 +16,7 @@ import {
   type CreatedKey,
   type Key,
 } from "./accessKeys";
-import { describeLimit, grantPolicy, STANDBY_POLICY } from "./grants";
+import { asFolder, describeLimit, folderProblem, grantPolicy, STANDBY_POLICY } from "./grants";
 import { createKey, iamCommand } from "./iam";
 import { NewKeyDialog } from "./NewKeyDialog";
 
@@ -60,23 +60,21 @@ interface Values {
   /** `same` keeps the limit of the model. `unlimited` and `root` set no key policy. */
   access: "read" | "read-write" | "same" | "unlimited" | "root" | "standby";
   buckets: string[];
+  folder: string;
   /** `never`, `same`, `date`, or a number of days. */
   expiry: string;
   date: string;
 }
 
-/** A generated user has full access to S3, so only the key's own policy limits the key. */
-const isGenerated = (user: string | undefined): boolean => user === undefined || isKeyUser(user);
-
 function initialValues({ buckets = [], user, model }: Props): Values {
   const { description = "", expiresMs = 0, hasLimit = false } = model?.details ?? {};
-  let access: Values["access"] = isGenerated(user) && !model ? "read" : "unlimited";
+  let access: Values["access"] = user === undefined && !model ? "read" : "unlimited";
   if (model?.details?.isStandby) access = "standby";
   else if (model && hasLimit) access = canReadLimit(model) ? "same" : "read";
   else if (model && user === undefined) access = "root";
   // The successor of an expired key needs a new date, so that it does not become permanent by default.
   const expiry = model && isExpired(model) ? "date" : expiresMs ? "same" : "never";
-  return { description, access, buckets, expiry, date: "" };
+  return { description, access, buckets, expiry, folder: "", date: "" };
 }
 
 /** 0 is never, and NaN is an incomplete date. */
@@ -87,6 +85,9 @@ function expiryMs({ expiry, date }: Values, model: Key | undefined): number {
 }
 
 const usesBuckets = ({ access }: Values): boolean => access === "read" || access === "read-write";
+
+const usesFolder = (values: Values): boolean => usesBuckets(values) && !values.buckets.includes("*");
+const folderOf = (values: Values): string => (usesFolder(values) ? asFolder(values.folder) : "");
 
 function keyCommand(values: Values, { user, model }: Props): Words {
   const { access, description, expiry } = values;
@@ -99,7 +100,8 @@ function keyCommand(values: Values, { user, model }: Props): Words {
     access === "root" && "--root",
     access === "standby" && "--standby",
     access === "same" && ["--policy", "policy.json"],
-    usesBuckets(values) && buckets.map((bucket) => [`--${access}`, bucket]),
+    usesBuckets(values) &&
+      buckets.map((bucket) => [`--${access}`, folderOf(values) ? `${bucket}/${folderOf(values)}` : bucket]),
     expiry !== "never" && ["--expires", Number(expiry) ? `${expiry}d` : date],
     description !== "" && ["--description", description],
   ];
@@ -113,7 +115,7 @@ function KeyForm(props: FormProps) {
   const submit = async (): Promise<void> => {
     const expires_ms = expiryMs(values, model);
     if (values.expiry !== "never" && !(expires_ms > Date.now())) throw new Error("Enter an expiry in the future.");
-    const scopes = buckets.map((bucket) => `${bucket}/*`);
+    const scopes = buckets.map((bucket) => `${bucket}/${folderOf(values)}*`);
     let policy = usesBuckets(values) ? JSON.stringify(grantPolicy(scopes, access === "read-write")) : undefined;
     if (model && access === "same") policy = await fetchLimit(model);
     if (access === "standby") policy = STANDBY_POLICY;
@@ -132,7 +134,7 @@ function KeyForm(props: FormProps) {
     <FormDialog
       title={user === undefined ? TITLE : `${TITLE} for ${user}`}
       submitLabel="Create key"
-      disabled={usesBuckets(values) && buckets.length === 0}
+      disabled={(usesBuckets(values) && buckets.length === 0) || folderProblem(folderOf(values)) !== undefined}
       onSubmit={submit}
       onClose={onClose}
     >
@@ -145,6 +147,15 @@ function KeyForm(props: FormProps) {
       <TextField label="Description" placeholder="Who or what uses the key" maxLength={256} {...bind("description")} />
       <AccessField user={user} model={model} {...bind("access")} />
       {usesBuckets(values) && <BucketChoice offered={props.buckets ?? []} {...bind("buckets")} />}
+      {usesFolder(values) && (
+        <TextField
+          label="Folder"
+          placeholder="The entire bucket"
+          hint="Optional, such as backups/db/."
+          error={folderProblem(values.folder)}
+          {...bind("folder")}
+        />
+      )}
       <div class="columns">
         <Select label="Expires" options={expiries} {...bind("expiry")} />
         {values.expiry === "date" && <TextField label="Local time" type="datetime-local" required {...bind("date")} />}
@@ -162,7 +173,7 @@ interface Bound<Value> {
 function AccessField({ user, model, ...bound }: Pick<Props, "user" | "model"> & Bound<Values["access"]>) {
   const limited = model?.details?.hasLimit ? model : undefined;
   const canKeep = limited !== undefined && canReadLimit(limited);
-  const limit = useLoad(canKeep ? () => fetchLimit(limited) : null, [limited?.id]).data;
+  const limit = limited?.details?.policy;
   const options: { value: Values["access"]; label: string }[] = [
     { value: "read", label: "Read selected buckets" },
     { value: "read-write", label: "Read and write selected buckets" },
@@ -189,12 +200,12 @@ function AccessField({ user, model, ...bound }: Pick<Props, "user" | "model"> & 
       {bound.value === "standby" && (
         <Notice tone="warning">This key can read every bucket and the secrets of all keys, in all accounts.</Notice>
       )}
-      {limited && bound.value !== (limited.details?.isStandby ? "standby" : "same") && (
+      {limited && !isKeyUser(user) && bound.value !== (limited.details?.isStandby ? "standby" : "same") && (
         <Notice tone="warning">
           The new key does not keep the limit of <code>{limited.id}</code>.
         </Notice>
       )}
-      {isGenerated(user) && (bound.value === "unlimited" || bound.value === "root") && (
+      {user === undefined && (bound.value === "unlimited" || bound.value === "root") && (
         <Notice tone="warning">
           This key can read and delete every bucket
           {bound.value === "root" && ", and manage users and the cluster"}.
@@ -234,6 +245,8 @@ function BucketChoice({ offered, value, onChange }: { offered: string[] } & Boun
 
 /** IAM's CreateAccessKey has no settings: the key inherits the limit and expiry of the session's key. */
 function InheritingKeyForm({ user, model, buckets, onCreate, onClose }: FormProps) {
+  const { key_days: days, name } = currentUser();
+  const isPersonal = days !== undefined && (user ?? name) === name;
   const isOwnKey = model?.id === currentUser().access_key_id;
   return (
     <FormDialog
@@ -243,25 +256,32 @@ function InheritingKeyForm({ user, model, buckets, onCreate, onClose }: FormProp
       onClose={onClose}
     >
       <p>
-        The new key has the permissions of <Name value={user ?? currentUser().name} />. If you signed in with a key that
-        has a limit or an expiry, the new key inherits them.
+        The new key has the permissions of <Name value={user ?? name} />.
+        {currentUser().access_key_id !== undefined &&
+          " It inherits any limit or expiry of the key with which you signed in."}
       </p>
-      {model && !isOwnKey && (
+      {isPersonal && (
+        <Notice title="This is a personal key">
+          It works for {plural(days, "day")} after your last sign-in through single sign-on, and again after your next
+          one. An application needs its own user.
+        </Notice>
+      )}
+      {model && !isOwnKey && !isKeyUser(user) && (
         <Notice tone="warning">
           The new key does not keep any limit or expiry of <code>{model.id}</code>.
         </Notice>
       )}
-      {user !== undefined && isKeyUser(user) && (
-        <Notice tone="warning">
-          This user can read and delete every bucket. The limits of its other keys do not apply to the new key.
-        </Notice>
-      )}
       {buckets && <Notice tone="warning">The new key is not limited to {buckets.join(", ")}.</Notice>}
-      <p class="hint">
-        To limit a key to some buckets, create a user for them under Users. For an expiry and a description, an operator
-        can run <code>predastore key create --account {currentUser().account_id}</code>.
-      </p>
-      <Command words={iamCommand("CreateAccessKey", { UserName: user })} />
+      {!isPersonal && (
+        <>
+          {" "}
+          <p class="hint">
+            To limit a key to some buckets, create a user for them under Users. For an expiry and a description, an
+            operator can run <code>predastore key create --account {currentUser().account_id}</code>.
+          </p>
+          <Command words={iamCommand("CreateAccessKey", { UserName: user })} />
+        </>
+      )}
     </FormDialog>
   );
 }

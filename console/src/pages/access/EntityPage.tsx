@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { can, currentUser } from "../../api/session";
 import {
+  Badge,
   Button,
   Card,
   Command,
@@ -21,6 +22,7 @@ import { formatCount } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
 import { isExpired, listUserKeys } from "./accessKeys";
+import { SignOnOrigin, ToggleUserButton, useEntityState } from "./EntityState";
 import {
   accountOption,
   deleteEntity,
@@ -44,6 +46,7 @@ interface Props {
 /** A user or a group. */
 export function EntityPage({ kind, name }: Props) {
   const entity = useLoad((signal) => getEntity(kind, name, signal), [kind, name]);
+  const { data: state, reload } = useEntityState(kind, name);
   const [isDeleting, setIsDeleting] = useState(false);
   const noun = kind.toLowerCase();
   // Deleting the session's key would end the session before the user is deleted.
@@ -59,18 +62,23 @@ export function EntityPage({ kind, name }: Props) {
           </code>
         )
       }
+      badges={state?.disabled && <Badge tone="warning">Disabled</Badge>}
       actions={
-        mayDelete && (
-          <Button icon="trash" onClick={() => setIsDeleting(true)}>
-            Delete {noun}
-          </Button>
-        )
+        <>
+          {state && kind === "User" && <ToggleUserButton user={state} onChange={reload} />}
+          {mayDelete && (
+            <Button icon="trash" onClick={() => setIsDeleting(true)}>
+              Delete {noun}
+            </Button>
+          )}
+        </>
       }
     >
+      {state && <SignOnOrigin entity={state} />}
       <Loaded resource={entity}>
         {({ boundary }) =>
           kind === "User" ? (
-            <UserDetails name={name} boundary={boundary} />
+            <UserDetails key={Boolean(state?.disabled)} name={name} boundary={boundary} />
           ) : (
             <div class="split">
               <Permissions kind={kind} name={name} />
@@ -79,7 +87,14 @@ export function EntityPage({ kind, name }: Props) {
           )
         }
       </Loaded>
-      {isDeleting && <DeleteEntityDialog kind={kind} name={name} onClose={() => setIsDeleting(false)} />}
+      {isDeleting && (
+        <DeleteEntityDialog
+          isPerson={Boolean(state?.person)}
+          kind={kind}
+          name={name}
+          onClose={() => setIsDeleting(false)}
+        />
+      )}
     </Page>
   );
 }
@@ -92,10 +107,12 @@ function UserDetails({ name, boundary }: { name: string; boundary: string | unde
   const restricted = all.find((key) => key.details?.hasLimit !== false || isExpired(key));
   const keyId = choice === "" ? "" : ((all.find(({ id }) => id === choice) ?? restricted)?.id ?? "");
   const decision = useDecision(keyId ? { key: keyId } : { user: name });
-  const onChange = decision.result.reload;
-  const onKeyChange = (): void => {
+  // Keys, policies and groups affect each other.
+  const [revision, setRevision] = useState(0);
+  const onChange = (): void => {
     keys.reload();
-    onChange();
+    decision.result.reload();
+    setRevision(revision + 1);
   };
   const callers = [
     ...all.map(({ id }) => ({ value: id, label: `Key ${visibleName(id)}` })),
@@ -104,7 +121,7 @@ function UserDetails({ name, boundary }: { name: string; boundary: string | unde
   const hasLimits = all.some(({ details }) => details?.hasLimit);
   return (
     <>
-      <UserKeys user={name} keys={keys} onChange={onKeyChange} />
+      <UserKeys user={name} keys={keys} onChange={onChange} />
       <div class="split">
         <div class="stack">
           {boundary && (
@@ -116,7 +133,7 @@ function UserDetails({ name, boundary }: { name: string; boundary: string | unde
           )}
           <Permissions
             kind="User"
-            {...{ name, onChange }}
+            {...{ name, revision, onChange }}
             description={hasLimits ? "A key has these only within its limit." : undefined}
           />
           <Memberships kind="User" {...{ name, onChange }} />
@@ -129,7 +146,7 @@ function UserDetails({ name, boundary }: { name: string; boundary: string | unde
   );
 }
 
-function DeleteEntityDialog({ kind, name, onClose }: Props & { onClose: () => void }) {
+function DeleteEntityDialog({ kind, name, isPerson, onClose }: Props & { isPerson: boolean; onClose: () => void }) {
   const noun = kind.toLowerCase();
   const parts = useLoad((signal) => listEntityParts(kind, name, signal), [kind, name]);
   const remove = async (): Promise<void> => {
@@ -163,6 +180,11 @@ function DeleteEntityDialog({ kind, name, onClose }: Props & { onClose: () => vo
           : "The members lose the group's permissions. Users and managed policies are kept."}{" "}
         This cannot be undone.
       </p>
+      {isPerson && (
+        <Notice tone="warning">
+          This person can sign in again, and then gets a new user. To prevent that, disable the user instead.
+        </Notice>
+      )}
       {kind === "User" && <Command words={["predastore", "user", "rm", name, accountOption()]} />}
     </FormDialog>
   );

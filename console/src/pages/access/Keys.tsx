@@ -1,10 +1,12 @@
 import { useState } from "preact/hooks";
+import { api } from "../../api/client";
 import { can, currentUser } from "../../api/session";
 import {
   Badge,
   Button,
   Card,
   Dialog,
+  Empty,
   formatPolicy,
   Loaded,
   LoadedTable,
@@ -17,7 +19,7 @@ import {
   toastError,
   type Column,
 } from "../../components";
-import { formatAge, formatTime } from "../../lib/format";
+import { formatAge, formatTime, plural } from "../../lib/format";
 import { useAction, useLoad, type Resource } from "../../lib/hooks";
 import {
   canCreateLimitedKey,
@@ -35,6 +37,7 @@ import {
 } from "./accessKeys";
 import { CreateKeyDialog } from "./CreateKeyDialog";
 import { DeleteKeyDialog } from "./DeleteKeyDialog";
+import { EditGrantsDialog } from "./EditGrantsDialog";
 import { describeLimit, STANDBY_ACCESS } from "./grants";
 import { iam } from "./iam";
 import { DisableKeyDialog, LAST_USE_HINT } from "./KeyUse";
@@ -65,15 +68,23 @@ export function KeysPage() {
       }
     >
       <Loaded resource={keys}>
-        {(rows) => (
-          <SearchableTable
-            label="Access keys"
-            rows={rows}
-            columns={[KEY_COLUMN, ...(showsAll ? [OWNER_COLUMN] : []), ...DETAIL_COLUMNS, actions]}
-            rowKey={({ id }) => id}
-            searchText={({ id, user = "root", details }) => [id, user, details?.description].join("\n")}
-          />
-        )}
+        {(rows) =>
+          rows.length === 0 ? (
+            <Card flush>
+              <Empty icon="key" title="No access keys yet">
+                S3 clients such as rclone need a key.
+              </Empty>
+            </Card>
+          ) : (
+            <SearchableTable
+              label="Access keys"
+              rows={rows}
+              columns={[KEY_COLUMN, ...(showsAll ? [OWNER_COLUMN] : []), ...detailColumns(rows), actions]}
+              rowKey={({ id }) => id}
+              searchText={({ id, user = "root", details }) => [id, user, details?.description].join("\n")}
+            />
+          )
+        }
       </Loaded>
       {isCreating && <CreateKeyDialog onClose={close} />}
       {dialogs}
@@ -190,6 +201,16 @@ const DETAIL_COLUMNS: Column<Key>[] = [
   },
 ];
 
+/** A person usually may not read a key's settings, and needs to know when the key ends. */
+function detailColumns(keys: Key[]): Column<Key>[] {
+  const days = currentUser().key_days;
+  if (days === undefined || keys.some(({ details }) => details)) return DETAIL_COLUMNS;
+  return [
+    { header: "Works for at most", cell: () => `${plural(days, "day")} after your last sign-in` },
+    ...DETAIL_COLUMNS.slice(-1),
+  ];
+}
+
 function stateOf(key: Key): string {
   if (isExpired(key)) return "expired";
   if (!key.isActive) return "disabled";
@@ -197,7 +218,7 @@ function stateOf(key: Key): string {
 }
 
 function Limit({ accessKey: key }: { accessKey: Key }) {
-  const policy = useLoad(key.details?.hasLimit && canReadLimit(key) ? () => fetchLimit(key) : null, [key.id]).data;
+  const policy = canReadLimit(key) ? key.details?.policy : undefined;
   const [isOpen, setIsOpen] = useState(false);
   if (!key.details) return UNKNOWN;
   if (key.details.isStandby)
@@ -224,7 +245,23 @@ function Limit({ accessKey: key }: { accessKey: Key }) {
   );
 }
 
-type Verb = "Test" | "Replace" | "Disable" | "Delete";
+function EditKeyDialog({ accessKey: key, onClose }: { accessKey: Key; onClose: () => void }) {
+  const scope = isKeyUser(key.user)
+    ? "The change also applies to its generated user."
+    : "It can never do more than its user.";
+  return (
+    <EditGrantsDialog
+      name={key.id}
+      note={`The key keeps its secret, and is limited to the following. ${scope}`}
+      command={["predastore", "key", "set", key.id]}
+      load={() => fetchLimit(key)}
+      store={(policy) => api.post("/v1/keys/{id}/permissions", { path: { id: key.id }, body: { policy } })}
+      onClose={onClose}
+    />
+  );
+}
+
+type Verb = "Test" | "Edit" | "Replace" | "Disable" | "Delete";
 
 async function setActive({ id, user }: Key, isActive: boolean): Promise<void> {
   await iam("UpdateAccessKey", { UserName: user, AccessKeyId: id, Status: isActive ? "Active" : "Inactive" });
@@ -252,6 +289,9 @@ function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
         {isInUse && <Badge tone="info">This session</Badge>}
         {mayToggle && (key.isActive ? button("Disable", opener("Disable")) : button("Enable", () => enable.run(key)))}
         {can("predastore:Explain") && button("Test", opener("Test"))}
+        {!isInUse && key.user !== undefined && !key.details?.isCopied && can("predastore:SetKeyPermissions") && (
+          <Button small icon="edit" label={`Edit ${key.id}`} onClick={opener("Edit")} />
+        )}
         {may("iam:CreateAccessKey") && button("Replace", opener("Replace"))}
         {!isInUse && may("iam:DeleteAccessKey") && (
           <Button small icon="trash" label={`Delete ${key.id}`} onClick={opener("Delete")} />
@@ -267,6 +307,7 @@ function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
   const dialogs = (
     <>
       {open?.verb === "Test" && <TestKeyDialog id={open.key.id} onClose={onClose} />}
+      {open?.verb === "Edit" && <EditKeyDialog accessKey={open.key} onClose={onClose} />}
       {open?.verb === "Replace" && <CreateKeyDialog user={open.key.user} model={open.key} onClose={onClose} />}
       {open?.verb === "Disable" && (
         <DisableKeyDialog accessKey={open.key} onSubmit={() => setActive(open.key, false)} onClose={onClose} />

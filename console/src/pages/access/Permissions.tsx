@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { can } from "../../api/session";
 import {
   Button,
@@ -18,8 +18,20 @@ import {
   type Column,
 } from "../../components";
 import { useLoad } from "../../lib/hooks";
-import { getInlinePolicy, iam, iamCommand, isBuiltIn, listPermissions, listPolicies, type Kind } from "./iam";
-import { IamDialog, NAME_HINT, policyHref } from "./shared";
+import { hasStatus } from "../../s3/request";
+import { EditGrantsDialog } from "./EditGrantsDialog";
+import {
+  accountOption,
+  getInlinePolicy,
+  iam,
+  iamCommand,
+  isBuiltIn,
+  listMemberships,
+  listPermissions,
+  listPolicies,
+  type Kind,
+} from "./iam";
+import { entityHref, IamDialog, NAME_HINT, policyHref } from "./shared";
 import { TEMPLATES } from "./templates";
 
 interface Owner {
@@ -30,18 +42,26 @@ interface Owner {
 interface Permission {
   name: string;
   arn: string | undefined;
+  /** Set if a user has the policy through this group. */
+  group?: string;
 }
 
-type Open = { dialog: "attach" } | { dialog: "inline"; policy?: string } | { dialog: "remove"; permission: Permission };
+type Open =
+  | { dialog: "attach" | "grants" }
+  | { dialog: "inline"; policy?: string }
+  | { dialog: "remove"; permission: Permission };
 
-const typeOf = ({ arn }: Permission): string => (!arn ? "Inline" : isBuiltIn(arn) ? "Built-in" : "Custom");
+const typeOf = ({ arn, group }: Permission): string =>
+  group ? `From group ${group}` : !arn ? "Inline" : isBuiltIn(arn) ? "Built-in" : "Custom";
 
 function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permission>[] {
   return [
     {
       header: "Policy",
-      cell: ({ name, arn }) =>
-        arn ? (
+      cell: ({ name, arn, group }) =>
+        group ? (
+          <NameLink value={name} href={entityHref("Group", group)} />
+        ) : arn ? (
           <NameLink value={name} href={policyHref(arn)} />
         ) : (
           <button class="link-button" onClick={() => setOpen({ dialog: "inline", policy: name })}>
@@ -56,6 +76,7 @@ function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permissio
       cell: (permission) => {
         const verb = permission.arn ? "Detach" : "Delete";
         return (
+          !permission.group &&
           can(`iam:${verb}${kind}Policy`) && (
             <Button
               small
@@ -71,13 +92,28 @@ function columnsFor(kind: Kind, setOpen: (open: Open) => void): Column<Permissio
   ];
 }
 
+const mayReadGroups = (): boolean =>
+  ["iam:ListGroupsForUser", "iam:ListGroupPolicies", "iam:ListAttachedGroupPolicies"].every(can);
+
+async function listWithGroups({ kind, name }: Owner, signal: AbortSignal): Promise<Permission[]> {
+  const groups = kind === "User" && mayReadGroups() ? await listMemberships(kind, name, signal) : [];
+  const ofGroup = async (group: string) =>
+    (await listPermissions("Group", group, signal)).map((each) => ({ ...each, group }));
+  return (await Promise.all([listPermissions(kind, name, signal), ...groups.map(ofGroup)])).flat();
+}
+
 export function Permissions({
   kind,
   name,
   description,
+  revision,
   onChange,
-}: Owner & { description?: string; onChange?: () => void }) {
-  const permissions = useLoad((signal) => listPermissions(kind, name, signal), [kind, name]);
+}: Owner & { description?: string; revision?: number; onChange?: () => void }) {
+  const permissions = useLoad((signal) => listWithGroups({ kind, name }, signal), [kind, name]);
+  const { reload } = permissions;
+  useEffect(() => {
+    if (revision) reload();
+  }, [revision, reload]);
   const [open, setOpen] = useState<Open>();
   const onClose = (): void => {
     setOpen(undefined);
@@ -86,6 +122,11 @@ export function Permissions({
   };
   const actions = (
     <>
+      {can(`iam:Put${kind}Policy`) && (
+        <Button small onClick={() => setOpen({ dialog: "grants" })}>
+          Edit buckets
+        </Button>
+      )}
       {can(`iam:Put${kind}Policy`) && (
         <Button small onClick={() => setOpen({ dialog: "inline" })}>
           Add inline policy
@@ -99,17 +140,22 @@ export function Permissions({
     </>
   );
   const common = { kind, name, onClose };
-  const existing: Permission[] = permissions.data ?? [];
+  const existing: Permission[] = permissions.data?.filter(({ group }) => !group) ?? [];
   return (
     <Card title="Permissions" description={description} flush actions={actions}>
       <LoadedTable
         label="Permissions"
         resource={permissions}
         columns={columnsFor(kind, setOpen)}
-        rowKey={(row) => row.arn ?? row.name}
+        rowKey={(row) => `${row.group ?? ""}/${row.arn ?? row.name}`}
         summary={typeOf}
-        empty="No policy is attached."
+        empty={
+          kind === "User" && !mayReadGroups()
+            ? "The user has no policy of its own. Its groups may grant access."
+            : "No policy is attached."
+        }
       />
+      {open?.dialog === "grants" && <GrantsDialog {...common} />}
       {open?.dialog === "attach" && <AttachDialog {...common} existing={existing} />}
       {open?.dialog === "inline" && <InlinePolicyDialog {...common} existing={existing} policy={open.policy} />}
       {open?.dialog === "remove" && <RemoveDialog {...common} permission={open.permission} />}
@@ -118,6 +164,27 @@ export function Permissions({
 }
 
 type DialogProps = Owner & { onClose: () => void };
+
+/** The inline policy that `predastore user set` and `group set` replace. */
+const GRANTS_POLICY = "permissions";
+
+function GrantsDialog({ kind, name, onClose }: DialogProps) {
+  const load = () =>
+    getInlinePolicy(kind, name, GRANTS_POLICY).catch((error: unknown) => {
+      if (hasStatus(error, 404)) return "";
+      throw error;
+    });
+  return (
+    <EditGrantsDialog
+      {...{ name, load, onClose }}
+      note={`This replaces the inline policy "${GRANTS_POLICY}". Other policies still apply.`}
+      command={["predastore", kind.toLowerCase(), "set", name, accountOption()]}
+      store={(PolicyDocument) =>
+        iam(`Put${kind}Policy`, { [`${kind}Name`]: name, PolicyName: GRANTS_POLICY, PolicyDocument })
+      }
+    />
+  );
+}
 
 function AttachDialog({ kind, name, existing, onClose }: DialogProps & { existing: Permission[] }) {
   const policies = useLoad(listPolicies, []);

@@ -101,16 +101,16 @@ function UserTable({ users }: { users: Entity[] }) {
   );
 }
 
-/** IAM has no such state. */
-async function listDisabledUsers(signal: AbortSignal): Promise<Set<string>> {
+/** IAM does not know whether a user is disabled, or a person. */
+async function listUserStates(signal: AbortSignal) {
   const path = { account: currentUser().account_id };
   const { entities } = await api.get("/v1/accounts/{account}/users", { path, signal });
-  return new Set(entities.filter(({ disabled }) => disabled).map(({ name }) => name));
+  return new Map(entities.map((user) => [user.name, user]));
 }
 
 function EntityTable(props: { kind: Kind; rows: Entity[]; descriptions?: Map<string, string | undefined> }) {
   const { kind, rows, descriptions } = props;
-  const disabled = useLoad(kind === "User" && can("predastore:ListUsers") ? listDisabledUsers : null, []).data;
+  const states = useLoad(kind === "User" && can("predastore:ListUsers") ? listUserStates : null, []).data;
   if (rows.length === 0) {
     return (
       <Card flush>
@@ -128,7 +128,8 @@ function EntityTable(props: { kind: Kind; rows: Entity[]; descriptions?: Map<str
       cell: ({ name }) => (
         <div class="row">
           <NameLink value={name} href={entityHref(kind, name)} />
-          {disabled?.has(name) && <Badge tone="warning">Disabled</Badge>}
+          {states?.get(name)?.person && <Badge icon="globe">Single sign-on</Badge>}
+          {states?.get(name)?.disabled && <Badge tone="warning">Disabled</Badge>}
           {kind === "User" && isKeyUser(name) && (
             <>
               <Badge icon="key">Created for a key</Badge>

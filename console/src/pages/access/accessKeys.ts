@@ -15,6 +15,7 @@ export interface Key {
     description: string;
     expiresMs: number;
     hasLimit: boolean;
+    policy?: string;
     isStandby: boolean;
     isCopied: boolean;
     isOwnerDisabled: boolean;
@@ -41,6 +42,7 @@ function toKey(key: Schema<"Key">): Key {
     description: key.description,
     expiresMs: key.expires_ms ?? 0,
     hasLimit: key.has_policy ?? false,
+    policy: key.policy,
     isStandby: key.standby ?? false,
     isCopied: key.copied ?? false,
     isOwnerDisabled: key.owner_disabled ?? false,
@@ -76,22 +78,16 @@ export async function listUserKeys(user: string | undefined, signal?: AbortSigna
   return newestFirst(keys.map(({ id, isActive, created }) => ({ id, user, isActive, createdMs: Date.parse(created) })));
 }
 
-/** The rows of one user's keys share a request. */
-const userRequests = new Map<string, Promise<Schema<"EntityDetails">>>();
-
-/** The API returns no key policies of the root user. */
-export const canReadLimit = (key: Key): boolean => key.user !== undefined && can("predastore:GetUser");
-
-export async function fetchLimit({ id, user: name = "" }: Key): Promise<string> {
-  const path = { account: currentUser().account_id, name };
-  const request =
-    userRequests.get(name) ??
-    api.get("/v1/accounts/{account}/users/{name}", { path }).finally(() => userRequests.delete(name));
-  userRequests.set(name, request);
-  const policy = (await request).key_policies[id];
-  if (!policy) throw new ApiError(`The key ${id} has been changed or deleted. Reload the page.`, 404);
-  return policy;
+/** The key's current policy, or "" if it has none. */
+export async function fetchLimit({ id, user, details: shown }: Key): Promise<string> {
+  const details = (await listUserKeys(user)).find((key) => key.id === id)?.details;
+  if (!details || (shown?.hasLimit && !details.policy))
+    throw new ApiError(`The key ${id} has been changed or deleted. Reload the page.`, 404);
+  return details.policy ?? "";
 }
+
+/** The form offers no limit for a key of the root user. */
+export const canReadLimit = (key: Key): boolean => key.user !== undefined && key.details?.policy !== undefined;
 
 export interface CreatedKey extends NewKey {
   /** Undefined for a key from IAM, which inherits them from the session's key. */

@@ -1,4 +1,4 @@
-// The policies of `predastore key create --read` and `--read-write`. They must equal those of src/program/cli/access/grants.cc.
+// The policies of `predastore key create --read` and `--read-write`. They must equal those of src/api/admin/access/grants.cc.
 
 const ARN = "arn:aws:s3:::";
 const actions = (names: string): string[] => names.split(/\s+/).map((name) => `s3:${name}`);
@@ -12,7 +12,7 @@ const LOOKUPS = actions("GetBucketLocation GetBucketVersioning GetBucketObjectLo
 const UNVERSIONED = { StringEquals: { "s3:versionid": "null" }, Null: { "predastore:BucketVersioning": "true" } };
 
 /** Each scope is a pattern of objects, such as `photos/*` or `home/ann/*`. The bucket `*` means all buckets. */
-interface Grants {
+export interface Grants {
   read: string[];
   write: string[];
 }
@@ -49,8 +49,18 @@ function statementsOf({ read, write }: Grants): Statement[] {
   return [...statements.values()];
 }
 
+export const policyOf = (grants: Grants) => ({ Version: "2012-10-17", Statement: statementsOf(grants) });
+
 export function grantPolicy(scopes: string[], mayWrite: boolean) {
-  return { Version: "2012-10-17", Statement: statementsOf({ read: scopes, write: mayWrite ? scopes : [] }) };
+  return policyOf({ read: scopes, write: mayWrite ? scopes : [] });
+}
+
+/** With the final slash, so that `home/al` does not grant `home/alice/`. */
+export const asFolder = (text: string): string => (text === "" || text.endsWith("/") ? text : `${text}/`);
+
+export function folderProblem(text: string): string | undefined {
+  if (/[*?$]/.test(text)) return "A folder cannot contain * ? or $. It includes everything below it.";
+  return text.startsWith("/") ? "A folder starts without a slash, as in images/." : undefined;
 }
 
 /** Equal for two lists that differ only in the order and grouping of their resources. */
@@ -62,7 +72,7 @@ function canonical(statements: Statement[]): string {
 }
 
 /** The grants that generate exactly this policy. Any other policy has none, because a summary could misstate it. */
-function parseGrants(document: string): Grants | undefined {
+export function parseGrants(document: string): Grants | undefined {
   try {
     const { Statement: statements } = JSON.parse(document) as { Statement: Statement[] };
     const scopes = (action: string) =>

@@ -1,9 +1,10 @@
 // The bucket policy, and public access, which consists of policy statements and the public access block.
 import { useState } from "preact/hooks";
 import { currentUser } from "../../api/session";
-import { Button, Checkbox, Notice, PolicyEditor, formatPolicy } from "../../components";
+import { Button, Checkbox, Notice, PolicyEditor, TextArea, formatPolicy } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { type PublicAccessBlock, deleteSetting, getPolicy, getSetting, putPolicy, putSetting } from "../../s3/settings";
+import { asFolder, folderProblem } from "../access/grants";
 import { policyCommand, s3api } from "./commands";
 import { type PublicGrants, hasOtherPublicStatements, publicAccessOf, withPublicAccess } from "./publicPolicy";
 import { type FormProps, SettingCard, SettingForm, type SettingProps, rejectIfChanged } from "./SettingForm";
@@ -50,9 +51,11 @@ interface Choice extends PublicGrants {
   isBlocked: boolean;
 }
 
+const PRIVATE = { canRead: false, canList: false, folders: [] };
+
 function choiceOf({ policy, block }: Stored): Choice {
   const isBlocked = block.RestrictPublicBuckets ?? false;
-  return isBlocked ? { isBlocked, canRead: false, canList: false } : { isBlocked, ...publicAccessOf(policy) };
+  return isBlocked ? { isBlocked, ...PRIVATE } : { isBlocked, ...publicAccessOf(policy) };
 }
 
 /** The requests that put a choice into effect, with their commands. */
@@ -65,19 +68,58 @@ function stepsFor(choice: Choice, bucket: string, stored: Stored) {
     run: () => putSetting(bucket, "publicAccessBlock", block),
   };
   const granted = publicAccessOf(stored.policy);
-  if (choice.canRead === granted.canRead && choice.canList === granted.canList) return [setBlock];
+  if (
+    choice.canRead === granted.canRead &&
+    choice.canList === granted.canList &&
+    JSON.stringify(choice.folders) === JSON.stringify(granted.folders)
+  )
+    return [setBlock];
   const policy = withPublicAccess(stored.policy, bucket, choice);
   const setPolicy = { command: policyCommand(bucket, policy), run: () => storePolicy(bucket, policy) };
   // The block rejects public policies, so it is lifted before the policy changes, and set afterwards.
   return choice.isBlocked ? [setPolicy, setBlock] : [setBlock, setPolicy];
 }
 
+const foldersOf = (lines: string[]): string[] => [...new Set(lines.filter((line) => line.trim()).map(asFolder))];
+
+/** Deleting the last folder must not publish the entire bucket. */
+function problemOf(lines: string[]): string | undefined {
+  if (lines.length > 0 && foldersOf(lines).length === 0) return "Enter at least one folder.";
+  return lines.map(folderProblem).find(Boolean);
+}
+
+function FolderFields({ lines, onChange }: { lines: string[]; onChange: (lines: string[]) => void }) {
+  const isLimited = lines.length > 0;
+  return (
+    <>
+      <Checkbox
+        label="Only from some folders"
+        hint={!isLimited && "Otherwise every object in the bucket is public."}
+        value={isLimited}
+        onChange={(isOn) => onChange(isOn ? [""] : [])}
+      />
+      {isLimited && (
+        <TextArea
+          label="Public folders"
+          hint="One per line. A folder includes its subfolders."
+          rows={3}
+          placeholder="images/"
+          error={problemOf(lines)}
+          value={lines.join("\n")}
+          onChange={(text) => onChange(text.split("\n"))}
+        />
+      )}
+    </>
+  );
+}
+
 function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
   const before = choiceOf(stored);
-  const [choice, setChoice] = useState(before);
+  const [draft, setChoice] = useState(before);
+  const choice = { ...draft, folders: foldersOf(draft.folders) };
   const steps = stepsFor(choice, bucket, stored);
   const grant = (changed: Partial<PublicGrants>): void => {
-    const next = { ...choice, ...changed };
+    const next = { ...draft, ...changed };
     setChoice({ ...next, isBlocked: before.isBlocked && !next.canRead && !next.canList });
   };
   const save = async (): Promise<void> => {
@@ -94,8 +136,8 @@ function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
     <SettingForm
       name="Public access"
       canSave={can("s3:PutBucketPolicy") && can("s3:PutBucketPublicAccessBlock")}
-      isChanged={JSON.stringify(choice) !== JSON.stringify(before)}
-      commands={steps.map(({ command }) => command)}
+      isChanged={!problemOf(draft.folders) && JSON.stringify(choice) !== JSON.stringify(before)}
+      commands={problemOf(draft.folders) ? [] : steps.map(({ command }) => command)}
       onSave={save}
       onSaved={onSaved}
     >
@@ -103,14 +145,15 @@ function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
         label="Block public access"
         hint="Policies and ACLs that grant access to everyone are rejected or ignored."
         value={choice.isBlocked}
-        onChange={(isBlocked) => setChoice({ isBlocked, canRead: false, canList: false })}
+        onChange={(isBlocked) => setChoice({ isBlocked, ...PRIVATE })}
       />
       <Checkbox
         label="Anyone can download objects"
         hint="Clients need to know an object's key. They cannot list, upload or delete objects."
         value={choice.canRead}
-        onChange={(canRead) => grant({ canRead })}
+        onChange={(canRead) => grant({ canRead, folders: [] })}
       />
+      {draft.canRead && <FolderFields lines={draft.folders} onChange={(folders) => grant({ folders })} />}
       <Checkbox
         label="Anyone can list objects"
         hint="The keys and sizes of all objects become public."

@@ -1,4 +1,4 @@
-import { bindFields, Checkbox, NumberField, TextArea, TextField } from "../../components";
+import { bindFields, Button, Checkbox, NumberField, TextArea, TextField } from "../../components";
 import { type CorsRule, getSetting, putSetting } from "../../s3/settings";
 import { s3api } from "./commands";
 import { Lines, type RuleFormProps, type RuleKind, RuleList } from "./RuleList";
@@ -87,6 +87,15 @@ function RuleForm({ fields, onChange }: RuleFormProps<CorsRule, Fields>) {
           ))}
         </div>
       </fieldset>
+      <div class="row">
+        <Button
+          small
+          onClick={() => onChange({ ...fields, methods: METHODS, allowedHeaders: "*", exposedHeaders: "ETag" })}
+        >
+          Fill in for browser uploads
+        </Button>
+        <span class="hint">Requests still need a signature or a public policy.</span>
+      </div>
       <div class="columns">
         <TextField label="Allowed headers" hint="Comma-separated, or *" {...bind("allowedHeaders")} />
         <TextField label="Exposed headers" hint="Comma-separated, such as ETag" {...bind("exposedHeaders")} />

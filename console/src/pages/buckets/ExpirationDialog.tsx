@@ -1,13 +1,12 @@
 // The confirmation of a lifecycle rule that deletes data.
-import { FormDialog, Loading, Name, Notice } from "../../components";
-import { formatCount } from "../../lib/format";
+import { api, type Schema } from "../../api/client";
+import { FormDialog, Loading, Message, Name, Notice } from "../../components";
+import { formatBytes, formatCount, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
-import type { Version } from "../../s3/listing";
 import type { LifecycleRule } from "../../s3/settings";
-import { type Survey, type VersioningState, survey } from "../../s3/survey";
-import { amountOf } from "../objects/consequences";
-import { type Calendar, dueVersions, fetchCalendar } from "./dueVersions";
-import { conditionsOf, describeActions, describeScope, expiresObjects, fieldsOf } from "./lifecycleRule";
+import { type VersioningState, fetchVersioning } from "../../s3/survey";
+import { optionsOf } from "./lifecycleOptions";
+import { describeActions, describeScope, expiresObjects } from "./lifecycleRule";
 import { type ConfirmationProps, Lines } from "./RuleList";
 
 const EXPIRATION: Record<VersioningState, string> = {
@@ -18,18 +17,16 @@ const EXPIRATION: Record<VersioningState, string> = {
 };
 
 export function ExpirationDialog({ bucket, rule, onSave, onClose }: ConfirmationProps<LifecycleRule>) {
-  const { prefix } = fieldsOf(rule);
-  const { data } = useLoad(
-    (signal) => Promise.all([survey(bucket, [{ kind: "folder", key: prefix }], signal), fetchCalendar(bucket, signal)]),
-    [bucket, prefix],
-  );
+  const { data, error } = useLoad((signal) => fetchPreview(bucket, rule, signal), [bucket, rule]);
+  const versioning = useLoad(() => fetchVersioning(bucket), [bucket]).data;
+  const isLoaded = versioning !== undefined && (data ?? error) !== undefined;
   return (
     <FormDialog
       title="Save a rule that deletes data?"
       submitLabel="Save and delete"
       closeLabel="Back"
       danger
-      disabled={!data}
+      disabled={!isLoaded}
       onSubmit={onSave}
       onClose={onClose}
     >
@@ -39,43 +36,46 @@ export function ExpirationDialog({ bucket, rule, onSave, onClose }: Confirmation
         </p>
         <Lines lines={describeActions(rule)} />
       </div>
-      {data ? <Impact rule={rule} state={data[0]} calendar={data[1]} /> : <Loading label="Counting what is due" />}
+      {data && <Counts rule={rule} preview={data} />}
+      {error && (
+        <Notice tone="warning" title="The number of objects that are due now is unknown.">
+          <Message text={error.message} />
+        </Notice>
+      )}
+      {isLoaded ? (
+        <p>
+          {expiresObjects(rule) && `${EXPIRATION[versioning]} `}
+          {rule.NoncurrentVersionExpiration &&
+            "The rule deletes noncurrent versions permanently, unless Object Lock protects them. "}
+          Unless lifecycle processing is paused, deletion starts within seconds, and continues as more data becomes due.
+        </p>
+      ) : (
+        <Loading label="Counting what is due" />
+      )}
     </FormDialog>
   );
 }
 
-function Impact({ rule, state, calendar }: { rule: LifecycleRule; state: Survey; calendar: Calendar }) {
-  const { found, versioning, hasAllVersions, isComplete } = state;
-  const due = found && dueVersions(rule, found, calendar);
-  const { Tag: tag, Tags: tags } = conditionsOf(rule);
-  const uncertain = due?.uncertain.length ? `, and up to ${amountOf(due.uncertain, "other")}` : "";
-  const count = (versions: Version[] | undefined, noun: string, more = ""): string =>
-    versions ? `Due now: ${amountOf(versions, noun)}${more}.` : `The number of ${noun}s that are due now is unknown.`;
+async function fetchPreview(name: string, proposed: LifecycleRule, signal: AbortSignal) {
+  const rule = optionsOf(proposed);
+  if (!rule) throw new Error("The preview does not support a tag whose key contains =.");
+  return api.post("/v1/buckets/{name}/rule-preview", { path: { name }, body: { rule }, signal });
+}
+
+function Counts({ rule, preview }: { rule: LifecycleRule; preview: Schema<"RulePreview"> }) {
+  const bound = !preview.is_estimate ? "" : preview.is_lower_bound ? "at least " : "about ";
+  const count = (objects: number, versions: number): string => {
+    const parts = [
+      expiresObjects(rule) && plural(objects, "object"),
+      rule.NoncurrentVersionExpiration && plural(versions, "noncurrent version"),
+    ];
+    return bound + parts.filter(Boolean).join(" and ");
+  };
+  const size = preview.due_bytes > 0 ? ` (${formatBytes(preview.due_bytes)})` : "";
   return (
-    <>
-      {expiresObjects(rule) && (
-        <Notice tone="warning" title={count(due?.current, "object")}>
-          {EXPIRATION[versioning]}
-        </Notice>
-      )}
-      {rule.NoncurrentVersionExpiration && (
-        <Notice
-          tone="warning"
-          title={count(hasAllVersions ? due?.noncurrent : undefined, "noncurrent version", uncertain)}
-        >
-          The rule deletes noncurrent versions permanently, unless Object Lock protects them.
-          {uncertain && " A version ages from its first replacement, which is not listed if it was deleted since."}
-        </Notice>
-      )}
-      {found && !isComplete && (
-        <p class="strong">
-          Only the first {formatCount(found.length)} objects and versions were examined. The total is unknown.
-        </p>
-      )}
-      <p>
-        {found && (tag ?? tags) && "The count ignores the rule's tags, so fewer objects may be due. "}
-        Unless lifecycle processing is paused, deletion starts within seconds, and continues as more data becomes due.
-      </p>
-    </>
+    <Notice tone="warning" title={`Due now: ${count(preview.due_objects, preview.due_versions)}${size}.`}>
+      The rule matches {count(preview.matching_objects, preview.matching_versions)}.
+      {preview.is_estimate && ` This is an estimate from the first ${formatCount(preview.keys_examined)} keys.`}
+    </Notice>
   );
 }

@@ -1,8 +1,9 @@
-import { bindFields, Checkbox, Name, Notice, NumberField, StateBadge, TextField } from "../../components";
+import { bindFields, Checkbox, Name, Notice, NumberField, StateBadge, TextArea, TextField } from "../../components";
 import { type LifecycleRule, MINIMUM_SIZE_HEADER, getLifecycle, putSetting } from "../../s3/settings";
 import { ClassSelect } from "../pools/fields";
 import { s3api } from "./commands";
 import { ExpirationDialog } from "./ExpirationDialog";
+import { ruleCommands } from "./lifecycleOptions";
 import {
   NEW_RULE,
   type RuleFields,
@@ -12,6 +13,7 @@ import {
   deletesData,
   describeScope,
   fieldsOf,
+  prefixNote,
 } from "./lifecycleRule";
 import { Lines, type RuleFormProps, type RuleKind, RuleList } from "./RuleList";
 import type { SettingProps } from "./SettingForm";
@@ -37,6 +39,7 @@ const LIFECYCLE: RuleKind<LifecycleRule, RuleFields, Awaited<ReturnType<typeof g
     describeActions(rule).length === 0 ? "Specify a number of days for at least one action." : undefined,
   Form: RuleForm,
   confirmation: { isNeeded: deletesData, Dialog: ExpirationDialog },
+  ruleCommands,
   load: getLifecycle,
   store: (bucket, { rules, minimumSize = DEFAULT_MINIMUM_SIZE }) =>
     putSetting(bucket, "lifecycle", { Rules: rules }, { [MINIMUM_SIZE_HEADER]: minimumSize }),
@@ -53,7 +56,7 @@ export function Lifecycle({ bucket, can }: SettingProps) {
   return <RuleList kind={LIFECYCLE} bucket={bucket} canEdit={can("s3:PutLifecycleConfiguration")} />;
 }
 
-function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleFields>) {
+function RuleForm({ bucket, rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleFields>) {
   const bind = bindFields(fields, onChange);
   const days = (name: keyof RuleFields & `${string}Days`, label: string, min = 1) => (
     <NumberField
@@ -64,15 +67,36 @@ function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleF
     />
   );
   const actions = describeActions(rule);
+  const note = prefixNote(fields.prefix, bucket);
   return (
     <>
       <div class="columns">
         <TextField label="Rule name" required autofocus maxLength={255} {...bind("id")} />
         <TextField label="Prefix" placeholder="All objects" {...bind("prefix")} />
       </div>
+      {note && (
+        <Notice tone="warning" title="This prefix may match nothing">
+          {note}
+        </Notice>
+      )}
+      <TextArea
+        label="Tags"
+        hint="Optional. One KEY=VALUE per line. An object must have all of them."
+        rows={2}
+        {...bind("tags")}
+      />
       <div class="columns rule-fields">
         {days("expireDays", "Delete objects after (days)")}
+        {days("abortDays", "Abort incomplete uploads after (days)")}
         {days("noncurrentDays", "Delete noncurrent versions after (days)")}
+        <NumberField
+          label="Noncurrent versions to keep"
+          placeholder="None"
+          min={1}
+          max={100}
+          disabled={!fields.noncurrentDays}
+          {...bind("keptVersions")}
+        />
         {days("transitionDays", "Change the storage class after (days)", 0)}
         <ClassSelect
           label="New storage class"
@@ -80,7 +104,6 @@ function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleF
           disabled={!fields.transitionDays}
           {...bind("transitionClass")}
         />
-        {days("abortDays", "Abort incomplete uploads after (days)")}
       </div>
       <Checkbox
         label="Enabled"

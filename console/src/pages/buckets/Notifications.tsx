@@ -14,6 +14,7 @@ import {
 } from "../../components";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { getNotificationRules, type NotificationRule, putNotificationRules, toCliJson } from "../../s3/notifications";
+import { AddTargetButton } from "../notifications/AddTarget";
 import { SUBSCRIPTION_COLUMNS } from "../notifications/delivery";
 import { s3api } from "./commands";
 import { applyFields, arnChoices, type Fields, fieldsOf, FILTERS, type Target, targetName } from "./notificationRule";
@@ -71,16 +72,27 @@ export function Notifications({ bucket, can }: SettingProps) {
   });
   const targets = state.data?.targets ?? [];
   const subscriptions = state.data?.subscriptions;
+  const canAddTarget = can("predastore:SetTarget");
   const canEdit = can("s3:PutBucketNotification");
   return (
     <>
-      {canEdit && state.data && targets.length === 0 && (
+      {canEdit && state.data && targets.length === 0 && !canAddTarget && (
         <Notice title="No target is available">
           <p>
             An operator adds a target for the bucket's account with <code>predastore target create</code>. To use it,
             you need the permission <code>predastore:UseTarget</code>.
           </p>
         </Notice>
+      )}
+      {/* Stays mounted when the first target appears, because its dialog shows the signing secret. */}
+      {canEdit && canAddTarget && state.data && (
+        <div class="row spread">
+          <p class="muted">
+            {targets.length === 0 && "No target is available. "}A rule sends events to a target: a webhook or a message
+            broker.
+          </p>
+          <AddTargetButton />
+        </div>
       )}
       <RuleList kind={ruleKind(targets)} {...{ bucket, canEdit }} canAdd={targets.length > 0} />
       <ErrorNotice error={state.data && state.error} />

@@ -22,6 +22,7 @@ import { s3api } from "./commands";
 import { rejectIfChanged } from "./SettingForm";
 
 export interface RuleFormProps<Rule, Fields> {
+  bucket: string;
   /** The rule that the fields would produce. */
   rule: Rule;
   fields: Fields;
@@ -57,6 +58,8 @@ export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
   load: (bucket: string) => Promise<Stored>;
   store: (bucket: string, setting: Stored) => Promise<void>;
   command: (bucket: string, setting: Stored) => Words;
+  /** Takes precedence over `command`. A new rule has no `before`, and a deleted one no `after`. */
+  ruleCommands?: (bucket: string, before?: Rule, after?: Rule) => Words[] | undefined;
 }
 
 interface Props<Rule, Fields, Stored extends { rules: Rule[] }> {
@@ -135,6 +138,7 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
     rules: [...stored.rules.slice(0, index), ...(isDeleting ? [] : [rule]), ...stored.rules.slice(index + 1)],
   };
   const deleted = changed.rules.length === 0 && kind.setting;
+  const command = deleted ? s3api(`delete-bucket-${deleted}`, bucket) : kind.command(bucket, changed);
   const save = async (): Promise<void> => {
     await rejectIfChanged(() => kind.load(bucket), stored);
     await (deleted ? deleteSetting(bucket, deleted) : kind.store(bucket, changed));
@@ -174,9 +178,9 @@ function RuleDialog<Rule, Fields, Stored extends { rules: Rule[] }>(
       {isDeleting ? (
         <Facts items={kind.columns.map(({ header, cell }) => [header, cell(original)])} />
       ) : (
-        <kind.Form rule={rule} fields={fields} onChange={setFields} />
+        <kind.Form bucket={bucket} rule={rule} fields={fields} onChange={setFields} />
       )}
-      <Command words={deleted ? s3api(`delete-bucket-${deleted}`, bucket) : kind.command(bucket, changed)} />
+      <Command lines={kind.ruleCommands?.(bucket, stored.rules[index], isDeleting ? undefined : rule) ?? [command]} />
       <ErrorNotice error={submit.error} />
     </Dialog>
   );

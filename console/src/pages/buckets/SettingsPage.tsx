@@ -5,10 +5,12 @@ import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
 import { BucketReplication } from "../replication/BucketReplication";
 import { BucketPolicy, PublicAccess } from "./Access";
+import { BucketTags } from "./BucketTags";
 import { Cors } from "./Cors";
 import { DeleteBucketDialog } from "./DeleteBucketDialog";
 import { EmptyBucketDialog, canEmpty } from "./EmptyBucketDialog";
 import { Encryption } from "./Encryption";
+import { Grantees } from "./Grantees";
 import { IncompleteUploads } from "./IncompleteUploads";
 import { Lifecycle } from "./Lifecycle";
 import { Notifications } from "./Notifications";
@@ -32,9 +34,11 @@ const TABS = [
     Content: PublicAccess,
   },
   { id: "policy", label: "Policy", actions: ["s3:GetBucketPolicy"], Content: BucketPolicy },
+  { id: "users", label: "Users", actions: ["predastore:ListGrantees", "s3:GetBucketPolicy"], Content: Grantees },
   { id: "cors", label: "CORS", actions: ["s3:GetBucketCORS"], Content: Cors },
   { id: "notifications", label: "Notifications", actions: ["s3:GetBucketNotification"], Content: Notifications },
   { id: "replication", label: "Replication", actions: ["s3:GetReplicationConfiguration"], Content: BucketReplication },
+  { id: "tags", label: "Tags", actions: ["s3:GetBucketTagging"], Content: BucketTags },
   { id: "uploads", label: "Uploads", actions: ["s3:ListBucketMultipartUploads"], Content: IncompleteUploads },
 ];
 

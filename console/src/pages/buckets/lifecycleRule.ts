@@ -1,12 +1,15 @@
 // Maps a lifecycle rule to the fields of its form and back.
 import { plural } from "../../lib/format";
-import type { LifecycleConditions, LifecycleRule, Transition } from "../../s3/settings";
+import type { LifecycleConditions, LifecycleRule, Tag, Transition } from "../../s3/settings";
 
 /** A number of days is a string, and "" means that the rule has no such action. */
 export interface RuleFields {
   id: string;
   isEnabled: boolean;
   prefix: string;
+  /** One KEY=VALUE per line. */
+  tags: string;
+  keptVersions: string;
   expireDays: string;
   noncurrentDays: string;
   abortDays: string;
@@ -34,6 +37,8 @@ export function fieldsOf(rule: LifecycleRule): RuleFields {
     id: rule.ID ?? "",
     isEnabled: rule.Status === "Enabled",
     prefix: conditionsOf(rule).Prefix ?? "",
+    tags: tagsOf(rule).map(tagText).join("\n"),
+    keptVersions: text(rule.NoncurrentVersionExpiration?.NewerNoncurrentVersions),
     expireDays: text(rule.Expiration?.Days),
     noncurrentDays: text(rule.NoncurrentVersionExpiration?.NoncurrentDays),
     abortDays: text(rule.AbortIncompleteMultipartUpload?.DaysAfterInitiation),
@@ -42,28 +47,60 @@ export function fieldsOf(rule: LifecycleRule): RuleFields {
   };
 }
 
+export function tagsOf(rule: LifecycleRule): Tag[] {
+  const { Tag: tag, Tags: tags = [] } = conditionsOf(rule);
+  return tag ? [tag] : tags;
+}
+
+export const tagText = ({ Key, Value }: Tag): string => `${Key}=${Value}`;
+
+/** A stored key can contain `=`, so an unchanged line keeps its tag. */
+function parseTag(line: string, stored: Tag[]): Tag {
+  const [Key = "", ...rest] = line.split("=");
+  return stored.find((tag) => tagText(tag) === line) ?? { Key, Value: rest.join("=") };
+}
+
 /** A filter with several conditions needs `And`, in which tags are a list. */
-function withPrefix(rule: LifecycleRule, prefix: string): LifecycleRule {
-  if (!rule.Filter) return { ...rule, Prefix: prefix };
-  const conditions = { ...conditionsOf(rule) };
-  delete conditions.Prefix;
-  if (Object.keys(conditions).length === 0) return { ...rule, Filter: { Prefix: prefix } };
-  const { Tag: tag, ...others } = conditions;
-  return { ...rule, Filter: { And: { Prefix: prefix, ...others, ...(tag && { Tags: [tag] }) } } };
+function withFilter(rule: LifecycleRule, fields: RuleFields): LifecycleRule {
+  const tags = fields.tags
+    .split("\n")
+    .filter((line) => line.trim())
+    .map((line) => parseTag(line, tagsOf(rule)));
+  if (!rule.Filter && tags.length === 0) return { ...rule, Prefix: fields.prefix };
+  const { ObjectSizeGreaterThan, ObjectSizeLessThan } = conditionsOf(rule);
+  const others = { Prefix: fields.prefix || undefined, ObjectSizeGreaterThan, ObjectSizeLessThan };
+  const count = tags.length + Object.values(others).filter((value) => value !== undefined).length;
+  const Filter = count > 1 ? { And: { ...others, Tags: tags } } : { ...others, Tag: tags[0] };
+  return { ...rule, Prefix: undefined, Filter };
+}
+
+/** Why a valid prefix probably matches nothing. */
+export function prefixNote(prefix: string, bucket: string): string | undefined {
+  const notes = [
+    prefix.startsWith("/") && "Keys rarely start with a slash.",
+    prefix.startsWith(`${bucket}/`) && "Keys do not include the bucket's name.",
+    prefix.includes("*") && "A prefix has no wildcards: * matches only itself.",
+  ];
+  return notes.filter(Boolean).join(" ") || undefined;
 }
 
 /** Changes only the elements whose fields differ from the rule; all others stay as they are. */
 export function applyFields(original: LifecycleRule, fields: RuleFields): LifecycleRule {
   const before = fieldsOf(original);
-  const rule = { ...(fields.prefix === before.prefix ? original : withPrefix(original, fields.prefix)) };
+  const rule = {
+    ...(fields.prefix === before.prefix && fields.tags === before.tags ? original : withFilter(original, fields)),
+  };
   rule.ID = fields.id || undefined;
   rule.Status = fields.isEnabled ? "Enabled" : "Disabled";
   if (fields.expireDays !== before.expireDays) {
     rule.Expiration = fields.expireDays ? { Days: Number(fields.expireDays) } : undefined;
   }
-  if (fields.noncurrentDays !== before.noncurrentDays) {
+  if (fields.noncurrentDays !== before.noncurrentDays || fields.keptVersions !== before.keptVersions) {
     rule.NoncurrentVersionExpiration = fields.noncurrentDays
-      ? { ...original.NoncurrentVersionExpiration, NoncurrentDays: Number(fields.noncurrentDays) }
+      ? {
+          NoncurrentDays: Number(fields.noncurrentDays),
+          NewerNoncurrentVersions: Number(fields.keptVersions) || undefined,
+        }
       : undefined;
   }
   if (fields.abortDays !== before.abortDays) {
@@ -106,9 +143,9 @@ export function describeActions(rule: LifecycleRule): string[] {
 
 /** The conditions of the filter other than its prefix. */
 function describeConditions(rule: LifecycleRule): string[] {
-  const { Tag: tag, Tags: tags = [], ObjectSizeGreaterThan: above, ObjectSizeLessThan: below } = conditionsOf(rule);
+  const { ObjectSizeGreaterThan: above, ObjectSizeLessThan: below } = conditionsOf(rule);
   return [
-    ...(tag ? [tag] : tags).map(({ Key, Value }) => `Tagged ${Key}=${Value}`),
+    ...tagsOf(rule).map((tag) => `Tagged ${tagText(tag)}`),
     above !== undefined && `Larger than ${plural(above, "byte")}`,
     below !== undefined && `Smaller than ${plural(below, "byte")}`,
   ].filter((condition) => typeof condition === "string");

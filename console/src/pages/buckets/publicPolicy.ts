@@ -3,6 +3,8 @@
 export interface PublicGrants {
   canRead: boolean;
   canList: boolean;
+  /** Limits `canRead`. Empty for the entire bucket. */
+  folders: string[];
 }
 
 interface Statement {
@@ -10,7 +12,7 @@ interface Statement {
   Effect?: string;
   Principal?: unknown;
   Action?: unknown;
-  Resource?: unknown;
+  Resource?: string | string[];
 }
 
 interface Policy {
@@ -39,8 +41,11 @@ function isManaged({ Sid }: Statement): boolean {
 }
 
 export function publicAccessOf(text: string): PublicGrants {
-  const sids = statementsOf(parse(text)).map(({ Sid }) => Sid);
-  return { canRead: sids.includes(READ_SID), canList: sids.includes(LIST_SID) };
+  const statements = statementsOf(parse(text));
+  const read = statements.find(({ Sid }) => Sid === READ_SID);
+  const folders = [read?.Resource ?? []].flat().map((arn) => arn.replace(/^[^/]*\/?|\*$/g, ""));
+  const canList = statements.some(({ Sid }) => Sid === LIST_SID);
+  return { canRead: read !== undefined, canList, folders: folders.includes("") ? [] : folders };
 }
 
 /** Whether a statement that this form does not manage allows something to everyone. */
@@ -59,7 +64,8 @@ export function withPublicAccess(text: string, bucket: string, access: PublicGra
   const statements = statementsOf(policy).filter((statement) => !isManaged(statement));
   const everyone = { Effect: "Allow", Principal: "*" };
   const arn = `arn:aws:s3:::${bucket}`;
-  if (access.canRead) statements.push({ Sid: READ_SID, ...everyone, Action: "s3:GetObject", Resource: `${arn}/*` });
+  const Resource = access.folders.length > 0 ? access.folders.map((folder) => `${arn}/${folder}*`) : `${arn}/*`;
+  if (access.canRead) statements.push({ Sid: READ_SID, ...everyone, Action: "s3:GetObject", Resource });
   if (access.canList) statements.push({ Sid: LIST_SID, ...everyone, Action: "s3:ListBucket", Resource: arn });
   return statements.length > 0 ? JSON.stringify({ ...policy, Statement: statements }, null, 2) : "";
 }

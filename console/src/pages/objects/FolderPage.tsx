@@ -25,7 +25,7 @@ import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
 import { type ReadOnlyCause, ReadOnlyNotice, withoutBlockedActions } from "../buckets/ReadOnlyNotice";
 import { downloadEntries, downloadPrefix } from "./download";
 import { ActionDialog, type EntryAction, canDelete, menuItems } from "./entryActions";
-import { type Location, baseName, folderOf, listingHref, parentsOf } from "./location";
+import { type Location, baseName, folderOf, listingHref, parentsOf, searchHref } from "./location";
 import { NoEntries } from "./NoEntries";
 import { ObjectGrid, type Position } from "./ObjectGrid";
 import { chooseFiles, useFileDrop } from "./pickedFiles";
@@ -193,6 +193,11 @@ function FolderToolbar({ location, listing, selected, can, canListVersions, onDe
       {onDelete && (
         <Button icon="trash" onClick={onDelete}>
           Delete
+        </Button>
+      )}
+      {can("s3:ListBucket") && selected.length === 0 && (
+        <Button icon="search" href={searchHref(location)}>
+          Find by name
         </Button>
       )}
       {canListVersions && selected.length === 0 && (

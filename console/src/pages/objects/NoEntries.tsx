@@ -4,7 +4,7 @@ import { useLoad } from "../../lib/hooks";
 import { isCurrent, survey } from "../../s3/survey";
 import { aws } from "../buckets/commands";
 import { describeContents } from "./consequences";
-import { type Location, folderOf, listingHref } from "./location";
+import { type Location, folderOf, listingHref, searchHref } from "./location";
 import type { Listing } from "./useListing";
 
 interface Props {
@@ -21,7 +21,11 @@ export function NoEntries(props: Props) {
   if (!listing.isComplete || listing.isLoading || listing.entries?.length) return <Loading />;
   if (prefix === folderOf(prefix)) return <EmptyFolder {...props} />;
   return (
-    <Empty icon="search" title="No matching objects">
+    <Empty
+      icon="search"
+      title="No matching objects"
+      action={<Button href={searchHref(props.location)}>Search all subfolders</Button>}
+    >
       No key starts with <Name value={prefix} />. The search is case-sensitive.
     </Empty>
   );

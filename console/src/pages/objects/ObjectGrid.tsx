@@ -1,10 +1,10 @@
 // The virtualized list of a folder. Focus stays on the grid, because rows leave the document as it scrolls.
 import type { RefObject } from "preact";
 import { useEffect, useId, useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { Badge, Icon, Name, visibleName } from "../../components";
+import { Button, Badge, Icon, Name, visibleName } from "../../components";
 import { Menu, MenuButton, type MenuItem } from "../../components/Menu";
 import { Timestamp } from "../../components/Timestamp";
-import { formatBytes } from "../../lib/format";
+import { formatBytes, plural } from "../../lib/format";
 import { navigate } from "../../lib/router";
 import { type Entry, compareKeys } from "../../s3/listing";
 import { type Location, baseName, folderOf, listingHref, objectHref } from "./location";
@@ -123,12 +123,14 @@ function useGridRows({ listing, entries, position }: Props) {
   const visible = useVirtualRows(rows.length);
   const { viewport, end, rowHeight } = visible;
   const { error, loadMore } = listing;
+  // S3 lists only by name, so any other order needs all pages.
+  const isLoadingAll = chosenOrder !== undefined && !listing.isComplete;
   Object.assign(position, { active, order: chosenOrder });
 
   useLayoutEffect(() => viewport.current?.scrollTo(0, position.scrollTop), [viewport, position, rowHeight]);
   useEffect(() => {
-    if (rows.length - end < PREFETCH_ROWS && !error) loadMore();
-  }, [rows, end, error, loadMore]);
+    if ((isLoadingAll || rows.length - end < PREFETCH_ROWS) && !error) loadMore();
+  }, [rows, end, isLoadingAll, error, loadMore]);
 
   const moveBy = (count: number): void => {
     const index = Math.max(0, Math.min(rows.length - 1, active + count));
@@ -139,14 +141,14 @@ function useGridRows({ listing, entries, position }: Props) {
     const lowest = (index + 2) * rowHeight - element.clientHeight;
     element.scrollTop = Math.min(index * rowHeight, Math.max(element.scrollTop, lowest));
   };
-  return { ...visible, rows, order, setOrder, active, setActive, moveBy };
+  return { ...visible, isLoadingAll, rows, order, setOrder, active, setActive, moveBy };
 }
 
 export function ObjectGrid(props: Props) {
   const { location, position, selection, menuOf, onSelect, onDelete } = props;
   const { isComplete } = props.listing;
   const id = useId();
-  const { viewport, first, end, rowHeight, pageRows, rows, order, setOrder, active, setActive, moveBy } =
+  const { viewport, first, end, rowHeight, pageRows, rows, order, setOrder, isLoadingAll, active, setActive, moveBy } =
     useGridRows(props);
   const { menu, openMenu } = useRowMenu(viewport, menuOf);
   const toggle = (index: number, isRange = false): void => {
@@ -177,6 +179,7 @@ export function ObjectGrid(props: Props) {
   );
   return (
     <>
+      {isLoadingAll && <SortProgress count={rows.length} onStop={() => setOrder(undefined)} />}
       <div
         ref={viewport}
         class={onSelect ? "object-grid selectable" : "object-grid"}
@@ -191,7 +194,7 @@ export function ObjectGrid(props: Props) {
       >
         <Header
           order={order}
-          onSort={isComplete ? setOrder : undefined}
+          onSort={setOrder}
           selected={selection.size / rows.length}
           onSelectAll={onSelect && selectAll}
         />
@@ -226,9 +229,22 @@ function useRowMenu(grid: RefObject<HTMLElement>, menuOf: Props["menuOf"]) {
   return { menu, openMenu };
 }
 
+function SortProgress({ count, onStop }: { count: number; onStop: () => void }) {
+  return (
+    <div class="object-footer">
+      <p class="hint" role="status">
+        Loading the entire folder to sort it: {plural(count, "entry", "entries")} so far.
+      </p>
+      <Button small onClick={onStop}>
+        Stop
+      </Button>
+    </div>
+  );
+}
+
 interface HeaderProps {
   order?: Order;
-  onSort?: (order: Order) => void;
+  onSort: (order: Order) => void;
   /** The selected fraction of the rows. */
   selected: number;
   onSelectAll?: (all: boolean) => void;
@@ -259,14 +275,10 @@ function Header({ order, onSort, selected, onSelectAll }: HeaderProps) {
             class={column === "modifiedMs" ? "modified" : column}
             aria-sort={direction}
           >
-            {onSort ? (
-              <button type="button" onClick={() => onSort({ column, isDescending: direction === "ascending" })}>
-                {COLUMNS[column]}
-                {direction && <Icon name={direction === "ascending" ? "chevronUp" : "chevronDown"} size={13} />}
-              </button>
-            ) : (
-              COLUMNS[column]
-            )}
+            <button type="button" onClick={() => onSort({ column, isDescending: direction === "ascending" })}>
+              {COLUMNS[column]}
+              {direction && <Icon name={direction === "ascending" ? "chevronUp" : "chevronDown"} size={13} />}
+            </button>
           </div>
         );
       })}

@@ -12,11 +12,20 @@ import {
   toast,
 } from "../../components";
 import { useLoad } from "../../lib/hooks";
+import type { Words } from "../../lib/shell";
 import { type ObjectId, getTags, putTags } from "../../s3/object";
 import type { Tag } from "../../s3/settings";
 import { s3api } from "../buckets/commands";
 
-const TAGS_MAX = 10;
+/** An object or a bucket. */
+interface Owner {
+  id: unknown;
+  description: string;
+  tagsMax: number;
+  load: () => Promise<Tag[]>;
+  store: (tags: Tag[]) => Promise<void>;
+  command: (tags: Tag[]) => Words;
+}
 
 const COLUMNS: Column<Tag>[] = [
   { header: "Key", cell: (tag) => <Name value={tag.Key} /> },
@@ -24,7 +33,25 @@ const COLUMNS: Column<Tag>[] = [
 ];
 
 export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
-  const tags = useLoad(() => getTags(id), [id]);
+  const owner: Owner = {
+    id,
+    description: "Policies and lifecycle rules can select objects by their tags.",
+    tagsMax: 10,
+    load: () => getTags(id),
+    store: (tags) => putTags(id, tags),
+    command: (tags) => [
+      s3api("put-object-tagging", id.bucket),
+      // The AWS CLI takes a separate value that starts with a dash for an option.
+      id.key.startsWith("-") ? `--key=${id.key}` : ["--key", id.key],
+      id.versionId !== undefined && ["--version-id", id.versionId],
+      ["--tagging", JSON.stringify({ TagSet: tags })],
+    ],
+  };
+  return <TagsCard owner={owner} canEdit={canEdit} />;
+}
+
+export function TagsCard({ owner, canEdit }: { owner: Owner; canEdit: boolean }) {
+  const tags = useLoad(owner.load, [owner.id]);
   const [isEditing, setEditing] = useState(false);
   const edit = canEdit && tags.data && (
     <Button icon="edit" onClick={() => setEditing(true)}>
@@ -32,12 +59,7 @@ export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
     </Button>
   );
   return (
-    <Card
-      flush
-      title="Tags"
-      description="Policies and lifecycle rules can select objects by their tags."
-      actions={edit}
-    >
+    <Card flush title="Tags" description={owner.description} actions={edit}>
       <LoadedTable
         label="Tags"
         resource={tags}
@@ -46,27 +68,27 @@ export function Tags({ id, canEdit }: { id: ObjectId; canEdit: boolean }) {
         empty={<Empty icon="tag" title="No tags" />}
       />
       {isEditing && tags.data && (
-        <TagsDialog id={id} stored={tags.data} onSaved={tags.reload} onClose={() => setEditing(false)} />
+        <TagsDialog owner={owner} stored={tags.data} onSaved={tags.reload} onClose={() => setEditing(false)} />
       )}
     </Card>
   );
 }
 
 interface DialogProps {
-  id: ObjectId;
+  owner: Owner;
   stored: Tag[];
   onSaved: () => void;
   onClose: () => void;
 }
 
-function TagsDialog({ id, stored, onSaved, onClose }: DialogProps) {
+function TagsDialog({ owner, stored, onSaved, onClose }: DialogProps) {
   const blank = { Key: "", Value: "" };
   const [rows, setRows] = useState(stored.length > 0 ? stored : [blank]);
   const tags = rows.filter((tag) => tag.Key || tag.Value);
   const change = (index: number, fields: Partial<Tag>) =>
     setRows(rows.map((tag, at) => (at === index ? { ...tag, ...fields } : tag)));
   const save = async (): Promise<void> => {
-    await putTags(id, tags);
+    await owner.store(tags);
     toast("Tags saved");
     onSaved();
   };
@@ -101,21 +123,13 @@ function TagsDialog({ id, stored, onSaved, onClose }: DialogProps) {
           </div>
         ))}
         <div class="row">
-          <Button small icon="plus" disabled={rows.length >= TAGS_MAX} onClick={() => setRows([...rows, blank])}>
+          <Button small icon="plus" disabled={rows.length >= owner.tagsMax} onClick={() => setRows([...rows, blank])}>
             Add tag
           </Button>
-          <span class="hint">Up to {TAGS_MAX} tags. Use letters, digits, spaces and + - = . _ : / @</span>
+          <span class="hint">Up to {owner.tagsMax} tags. Use letters, digits, spaces and + - = . _ : / @</span>
         </div>
       </div>
-      <Command
-        words={[
-          s3api("put-object-tagging", id.bucket),
-          // The AWS CLI takes a separate value that starts with a dash for an option.
-          id.key.startsWith("-") ? `--key=${id.key}` : ["--key", id.key],
-          id.versionId !== undefined && ["--version-id", id.versionId],
-          ["--tagging", JSON.stringify({ TagSet: tags })],
-        ]}
-      />
+      <Command words={owner.command(tags)} />
     </FormDialog>
   );
 }

@@ -22,6 +22,11 @@ export function listingHref({ bucket, prefix, showsDeleted }: Location): string 
   return href(["buckets", bucket], { prefix: prefix || undefined, deleted: showsDeleted || undefined });
 }
 
+/** The search below the location's folder, for the text of its search field. */
+export function searchHref({ bucket, prefix }: Location, text = prefix.slice(folderOf(prefix).length)): string {
+  return href(["buckets", bucket, "search"], { prefix: folderOf(prefix) || undefined, text: text || undefined });
+}
+
 /** The link keeps the location, so that the listing is unchanged when the user returns. */
 export function objectHref(from: Location, key: string, view: { version?: string; tab?: string } = {}): string {
   const prefix = from.prefix === folderOf(key) ? undefined : from.prefix;
