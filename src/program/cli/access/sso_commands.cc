@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "admin/api/options.h"
 #include "admin/api/sso.h"
 #include "cli/access/inputs.h"
 #include "cli/cluster/cluster_command.h"
