@@ -18,6 +18,14 @@ def keys_in(keyring: pathlib.Path) -> set[str]:
     return {line.split()[2] for line in lines if line.startswith("key ")}
 
 
+def confirm_secret(run_admin: Any, file: pathlib.Path, *options: str) -> dict[str, str]:
+    """Creates and confirms a recovery secret. Returns the variable that supplies it."""
+    for verb in ("create", "confirm"):
+        done = run_admin("secret", verb, file, *options)
+        assert done.returncode == 0, done
+    return {"PREDASTORE_RECOVERY_SECRET_FILE": str(file)}
+
+
 def outcome(call: Any, **arguments: Any) -> tuple[int, str]:
     """The HTTP status and the error message; the status is 0 without a response."""
     try:

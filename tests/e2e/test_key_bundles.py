@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""No single drive of a machine reveals a key, and any two drives restore all keys."""
+"""With a recovery secret, only the first disk reveals keys. Without one, any disk restores them."""
 
 import os
 import shutil
@@ -11,6 +11,7 @@ import unittest
 import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
+from keyrings import confirm_secret, keys_in
 from lost_metadata import wait_for_recovery_point
 from test_sealed_secrets import files_with
 
@@ -41,6 +42,7 @@ class KeyBundles(DeclaredServerTest):
         self.wait_for_probe(1, "health")
 
     def prepare(self, drives):
+        self.secret = {}
         self.port, self.ledger = harness.free_s3_port(1), Ledger()
         self.s3 = s3_client(f"127.0.0.1:{self.port}")
         for name in drives:
@@ -53,8 +55,11 @@ class KeyBundles(DeclaredServerTest):
         self.ledger.put(self.s3, "files", "k", Pattern(1, 200 * KIB), ServerSideEncryption="AES256")
         wait_for_recovery_point(self.expect_status)
 
+    def confirm(self):
+        self.secret = confirm_secret(self.run_admin, self.base / "secret")
+
     def wait_encrypted(self):
-        directories = [self.base / name for name in ("a", "b/metadata/node", "c/metadata/node")]
+        directories = [self.base / name for name in ("b/metadata/node", "c/metadata/node")]
         self.wait_for("the keys are encrypted", lambda: all(map(is_encrypted, directories)))
         self.wait_for("the warning ends", lambda: not self.problems(code="drive_reveals_keys"))
 
@@ -62,99 +67,97 @@ class KeyBundles(DeclaredServerTest):
         self.mount("a")
         for name in drives:
             shutil.rmtree(self.base / name / "metadata/copy", ignore_errors=True)
-        done = self.execute([BINARY, "recover", *drives, "--yes"], {})
+        done = self.execute([BINARY, "recover", *drives, "--yes"], self.secret)
         self.assertEqual(done.returncode, 0, done)
         self.start(drives, {})
         self.ledger.verify(self.s3)
 
-    def test_two_of_three_drives_restore_the_keys(self):
+    def test_the_secret_and_the_other_drives_restore_the_keys(self):
         self.create("abc")
+        self.confirm()
         self.wait_encrypted()
         kill(self.server)
-        decrypt = [BINARY, "cert", "decrypt"]
-        key = self.execute([*decrypt, "a/ca.key"], {}).stdout
-        self.assertIn("PRIVATE KEY", key)
-        search = self.execute(["grep", "-rlF", key.splitlines()[2], *"abc"], {})
-        self.assertEqual((search.returncode, search.stdout), (1, ""))
-        shutil.copytree(self.base / "a", self.base / "old", ignore=lambda *_: ["data"])
+        ca_key = (self.base / "a/ca.key").read_text()
         self.recover_without_the_first_disk("abc")
         self.wait_encrypted()
-        kill(self.server)
-        self.assertEqual(self.execute([*decrypt, "a/ca.key"], {}).stdout, key)
+        self.assertEqual(self.execute([BINARY, "cert", "decrypt", "a/ca.key"], {}).stdout, ca_key)
 
-        # The replaced disk does not combine with a current one.
-        self.mount("a")
-        self.mount("b")
-        self.assertIn("second drive", self.execute([*decrypt, "old/ca.key"], {}).stderr)
-
-    def test_keys_next_to_the_first_access_key_stay_readable_until_it_is_moved(self):
+    def test_only_the_first_disk_reveals_keys_also_during_an_outage(self):
         self.prepare("abc")
         self.start("abc", {})
-        self.wait_for_problem("root_key.toml off the drives", code="drive_reveals_keys")
-        self.assertIn("PRIVATE KEY", (self.base / "a/ca.key").read_text())
-        ca_key = (self.base / "a/ca.key").read_text().splitlines()[2]
-        moved = shutil.move(self.base / "a/root_key.toml", self.base / "root_key.toml")
-        key = tomllib.loads(moved.read_text())
-        self.wait_encrypted()
-        kill(self.server)
-        for name in "abc":
-            self.assertEqual(files_with(self.base / name, ca_key, key["secret_access_key"]), set())
-        self.start("abc", {})
-        address = f"127.0.0.1:{self.port}"
-        s3_client(address, key["access_key_id"], key["secret_access_key"]).list_buckets()
-
-    def test_a_new_drive_and_a_full_one_decrypt_the_keys(self):
-        self.create("abc")
-        self.wait_encrypted()
-        kill(self.server)
-        # A write of new shares fails, as on a full file system.
-        (self.base / "c/metadata/node/bundle.shares.predastore.new").mkdir()
-        self.mount("b")
-        self.start("abc", {})
-        self.wait_for("the keys are saved", lambda: is_encrypted(self.base / "b/metadata/node"))
-        self.wait_for_problem("bundle.shares.predastore.new", code="drive_reveals_keys")
-        kill(self.server)
-        self.mount("a")
-        done = self.execute([BINARY, "cert", "decrypt", "b/metadata/node/ca.key"], {})
-        self.assertIn("PRIVATE KEY", done.stdout, done)
-
-    def keep_only_the_last_drive(self):
-        kill(self.server)
-        self.mount("a")
-        self.mount("b")
-        done = self.execute([BINARY, "recover", *"abc", "--yes", "--allow-missing-drives"], {})
-        self.assertEqual(done.returncode, 0, done)
-
-    def test_the_last_drive_has_the_access_keys_after_successive_failures(self):
-        self.create("abc")
+        self.confirm()
         self.wait_encrypted()
         kill(self.server)
         subprocess.run(["mount", "-oremount,ro", self.base / "b"], check=True)
         self.start("abc", {})
-        files = [self.base / "c/metadata/node" / name for name in ("keyring", "secrets.seal")]
-        self.wait_for("plaintext", lambda: all(HEADER not in path.read_bytes() for path in files))
-        self.wait_for_problem("a single drive", code="drive_reveals_keys")
-        self.keep_only_the_last_drive()
+        self.assertEqual(self.run_admin("kms", "key", "create", "outage").returncode, 0)
+        kill(self.server)
+        home = self.base / "a"
+        secrets = keys_in(home / "keyring") | keys_in(home / "secrets.seal")
+        self.assertGreaterEqual(len(secrets), 3)
+        secrets.add((home / "ca.key").read_text().splitlines()[2])
+        secrets.add(tomllib.loads((home / "root_key.toml").read_text())["secret_access_key"])
+        for name in "bc":
+            self.assertEqual(files_with(self.base / name, *secrets), set())
+
+        self.mount("a")
+        decrypt = [BINARY, "cert", "decrypt", "c/metadata/node/ca.key"]
+        self.assertIn("PREDASTORE_RECOVERY_SECRET", self.execute(decrypt, {}).stderr)
+        self.assertIn("PRIVATE KEY", self.execute(decrypt, self.secret).stdout)
+
+    def test_a_start_without_the_first_disk_needs_the_secret_once(self):
+        self.create("abc")
+        self.confirm()
+        self.wait_encrypted()
+        self.wait_for_status_text("any 1 drive;")
+        kill(self.server)
+        self.mount("a")
+        self.assertIn("PREDASTORE_RECOVERY_SECRET_FILE", self.execute(self.server.args, {}).stderr)
+        self.assertEqual(list((self.base / "a").iterdir()), [])
+        self.start("abc", self.secret)
+        self.wait_for_status_text("any 1 drive;")
+        kill(self.server)
+        self.start("abc", {})
+        self.ledger.verify(self.s3)
+
+    def test_plaintext_stays_until_the_drive_has_the_wrapped_key(self):
+        self.create("abc")
+        # The write fails, as on a full file system.
+        obstacle = self.base / "c/metadata/node/drive.key.predastore.new"
+        obstacle.mkdir()
+        self.confirm()
+        self.wait_for_problem(obstacle.name, code="drive_reveals_keys")
+        self.assertTrue(keys_in(obstacle.with_name("keyring")))
+        kill(self.server)
+        obstacle.rmdir()
+        self.start("abc", {})
+        self.wait_encrypted()
+        self.ledger.verify(self.s3)
+
+    def recover_from_the_last_drive(self):
+        kill(self.server)
+        self.mount("a")
+        self.mount("b")
+        words = [*"abc", "--yes", "--allow-missing-drives"]
+        done = self.execute([BINARY, "recover", *words], self.secret)
+        self.assertEqual(done.returncode, 0, done)
         self.start("abc", {})
         self.assertEqual(self.s3.list_objects_v2(Bucket="files")["KeyCount"], 1)
 
-    def test_the_last_drive_has_readable_metadata_after_simultaneous_failures(self):
+    def test_the_last_drive_restores_the_access_keys_before_the_proof(self):
         self.create("abc")
+        self.assertEqual(harness.find_files(self.base, "bundle.shares"), [])
+        self.recover_from_the_last_drive()
+
+    def test_the_last_drive_and_the_secret_restore_the_access_keys(self):
+        self.create("abc")
+        self.confirm()
         self.wait_encrypted()
-        self.keep_only_the_last_drive()
-        for name in ("keyring", "secrets.seal"):
-            shutil.move(self.base / "c/metadata/node" / name, self.base / name)
-        self.server = self.spawn(self.server.args, {})
-        # The checks that read secrets cannot finish.
-        self.wait_for_status(lambda status: "sealing_key_missing" in str(status), partial=True)
-        done = self.run_admin("kms", "reseal", "--discard-lost")
-        self.assertEqual(done.returncode, 0, done)
-        kill(self.server)
-        self.start("abc", ROOT_KEY)
-        self.assertEqual(self.s3.list_objects_v2(Bucket="files")["KeyCount"], 1)
+        self.recover_from_the_last_drive()
 
     def test_a_removed_drive_keeps_no_keys_or_metadata(self):
         self.create("abcd")
+        self.confirm()
         self.wait_encrypted()
         done = self.run_admin("drive", "remove", self.base / "d")
         self.assertEqual(done.returncode, 0, done)
@@ -164,7 +167,7 @@ class KeyBundles(DeclaredServerTest):
 
     def test_one_of_two_drives_restores_the_keys(self):
         self.create("ab")
-        self.wait_for_problem("one data shard", code="drive_reveals_keys")
+        self.wait_for_problem("no recovery secret", code="recovery_secret")
         kill(self.server)
         self.recover_without_the_first_disk("ab")
 

@@ -27,12 +27,14 @@ class Commands(KmsTest):
         )
         return ledger
 
-    def test_a_new_cluster_has_a_key_and_no_warning(self) -> None:
+    def key_warnings(self) -> str:
+        return str(self.cluster.report("kms status")["warnings"])
+
+    def test_a_new_cluster_has_a_key_and_one_warning(self) -> None:
         # The first test by name: nothing is encrypted yet.
         harness.wait_for("the default key exists", self.versions, 60)
-        # A node with one disk cannot hide its keys.
         warnings = self.cluster.wait_healthy()["warnings"]
-        self.assertEqual([text for text in warnings if "can reveal keys" not in text], [])
+        self.assertEqual([text for text in warnings if "no recovery secret" not in text], [])
         self.assert_rejected("already exists.*kms rotate default", "kms", "init")
         self.assertRegex(self.cli("kms", "status").stdout, r"default +1 +current +0 +no")
 
@@ -52,18 +54,16 @@ class Commands(KmsTest):
     def test_status_warns_until_each_used_version_is_exported(self) -> None:
         self.put_with_new_key("warned")
         for version in (1, 2):
-            warning = self.cluster.problems(code="keyring_export", severity="warning")
-            self.assertIn(f"warned:{version}", warning)
+            self.assertIn(f"warned:{version}", self.key_warnings())
             self.assert_rejected("No such file", "kms", "export", self.cluster.base / "none/file")
-            self.assertTrue(self.cluster.problems(code="keyring_export"))
+            self.assertIn("not been exported", self.key_warnings())
             export = self.cluster.base / f"warned-{version}"
             self.cli("kms", "export", export)
             self.assertEqual(export.stat().st_mode & 0o777, 0o600)
-            self.assertEqual(self.cluster.problems(code="keyring_export"), "")
+            self.assertNotIn("not been exported", self.key_warnings())
             self.assert_rejected("the file exists", "kms", "export", export)
             self.cli("kms", "rotate", "warned")
-        # The warning omits nodes that do not respond within a second.
-        self.cluster.wait_for_problem("n1, n2, n3", code="keyring_on_drive")
+        self.cluster.wait_for_problem("no recovery secret", code="recovery_secret")
 
     def test_retire_keeps_a_version_that_something_needs(self) -> None:
         ledger = self.put_with_new_key("retired")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The hard disks restore their objects and keys after all SSDs are lost."""
 
+import subprocess
 import unittest
 
 import disks
@@ -8,6 +9,7 @@ import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
 from joined_cluster import JoinedCluster
+from keyrings import confirm_secret
 from lost_metadata import wait_for_recovery_point
 from pool_fixtures import wait_for_pools
 
@@ -56,6 +58,7 @@ class OneMachine(DeclaredServerTest):
         done = self.run_admin("bucket", "create", "cold", "--pool", "hdd", "--output", "json")
         self.assertIn('"2+1"', done.stdout, done)
         ledger.put(s3, "cold", "k", Pattern(1, 200 * KIB), ServerSideEncryption="AES256")
+        secret = confirm_secret(self.run_admin, self.base / "secret")
         drives = [self.base / name for name in HDDS]
         self.wait_for(
             "the keys are encrypted", lambda: all(is_encrypted(each, "keyring") for each in drives)
@@ -69,7 +72,7 @@ class OneMachine(DeclaredServerTest):
         kill(self.server)
         self.insert(SSDS)
         words = [*SSDS, *HDDS, "--yes", "--allow-missing-drives"]
-        done = self.execute([BINARY, "recover", *words], {})
+        done = self.execute([BINARY, "recover", *words], secret)
         self.assertEqual(done.returncode, 0, done)
         self.start()
         self.wait_healthy()
@@ -77,7 +80,7 @@ class OneMachine(DeclaredServerTest):
 
 
 class ThreeMachines(unittest.TestCase):
-    def test_the_only_hard_disk_of_a_node_yields_the_keyring_but_not_the_node_key(self):
+    def test_the_only_hard_disk_of_a_node_yields_the_keyring_only_with_the_secret(self):
         cluster = JoinedCluster()
         self.addCleanup(cluster.close)
         for number in (1, 2, 3):
@@ -86,13 +89,16 @@ class ThreeMachines(unittest.TestCase):
                 self.addCleanup(disks.unmount, drive)
                 cluster.query("drive", "add", drive, f"--pool={pool}", f"--node=n{number}")
         wait_for_pools(cluster, default=6, hdd=3)
+        secret = confirm_secret(cluster.run_admin, cluster.base / "secret")
         hdd = cluster.base / "hdd2"
         harness.wait_for("the keyring is encrypted", lambda: is_encrypted(hdd, "keyring"), 120)
         cluster.query("bucket", "create", "cold", "--pool", "hdd")
         cluster.boto3().put_object(Bucket="cold", Key="k", Body=Pattern(1, 200 * KIB).bytes())
-        cluster.wait_for_problem("only drive in a pool", code="drive_reveals_keys")
-        harness.wait_for("plaintext", lambda: is_encrypted(hdd, "keyring") is False, 120)
-        self.assertTrue(is_encrypted(hdd, "node.key"))
+        cluster.stop()
+        (cluster.dir / "n2/drive.key").unlink()
+        self.assertTrue(is_encrypted(hdd, "keyring") and is_encrypted(hdd, "node.key"))
+        decrypt = [BINARY, "cert", "decrypt", hdd / "metadata/node/keyring"]
+        self.assertIn(b"\nkey default ", subprocess.check_output(decrypt, env=secret))
 
 
 if __name__ == "__main__":

@@ -70,5 +70,62 @@ TEST_F(BundleKeeperTest, a_peer_encrypts_only_what_downgrades_and_mirrors_allow)
   }
 }
 
+class DriveKeyPlan : public ::testing::Test {
+ protected:
+  void plan(const DriveKeyGoal& goal, crypto::BundleKeys& keys) {
+    const auto files = plan_drive_key(holders_, goal, keys).value();
+    for (std::size_t i = 0; i < files.size(); ++i) holders_[i].file = files[i];
+  }
+  const crypto::DriveKeyFile& drive() const { return holders_[0].file; }
+  std::size_t opened_by(const std::vector<crypto::RecoveryKey>& secrets) const {
+    return crypto::open_drive_key(drive(), secrets).size();
+  }
+
+  const crypto::RecoveryKey first_ = crypto::RecoveryKey::parse(std::string(32, '1')).value();
+  const crypto::RecoveryKey second_ = crypto::RecoveryKey::parse(std::string(32, '2')).value();
+  std::vector<DriveKeyHolder> holders_{DriveKeyHolder{}, DriveKeyHolder{.is_home = true}};
+  crypto::BundleKeys keys_;
+};
+
+TEST_F(DriveKeyPlan, a_new_secret_gets_a_new_key_and_opens_the_earlier_ones) {
+  plan({{first_.public_key()}}, keys_);
+  const crypto::DriveKeyFile before = drive();
+  EXPECT_EQ(opened_by({}), 0U);
+  EXPECT_EQ(crypto::open_drive_key(holders_[1].file, {}).size(), 1U);
+  plan({{first_.public_key()}}, keys_);
+  EXPECT_TRUE(drive() == before);
+  plan({{second_.public_key()}}, keys_);
+  EXPECT_NE(drive().key_id, before.key_id);
+  EXPECT_EQ(opened_by({first_}), 0U);
+  EXPECT_EQ(opened_by({second_}), 2U);
+}
+
+TEST_F(DriveKeyPlan, a_drive_cannot_name_another_secret) {
+  plan({{first_.public_key()}}, keys_);
+  holders_[0].file.public_keys = {second_.public_key()};
+  plan({}, keys_);
+  EXPECT_EQ(drive().public_keys, std::vector{first_.public_key()});
+  EXPECT_EQ(opened_by({second_}), 0U);
+}
+
+TEST_F(DriveKeyPlan, a_key_that_the_node_has_lost_stays_on_the_drive) {
+  plan({{first_.public_key()}}, keys_);
+  holders_[1].file = {};
+  crypto::BundleKeys after_reinstallation;
+  for (int run = 0; run < 2; ++run) plan({{first_.public_key()}}, after_reinstallation);
+  EXPECT_EQ(opened_by({first_}), 2U);
+}
+
+TEST_F(DriveKeyPlan, the_key_of_the_next_cluster_secret_is_not_wrapped_for_the_current_one) {
+  const crypto::Secret current{std::string(32, 'c')};
+  const crypto::Secret next{std::string(32, 'n')};
+  keys_.add(current);
+  keys_.add(next);
+  plan({{first_.public_key()}, crypto::bundle_key_id(current)}, keys_);
+  plan({{}, crypto::bundle_key_id(next)}, keys_);
+  EXPECT_EQ(opened_by({first_}), 1U);
+  EXPECT_EQ(holders_[1].file.plain, "");
+}
+
 }  // namespace
 }  // namespace predastore::drives

@@ -1,0 +1,160 @@
+#!/usr/bin/env python3
+"""Creating, confirming and replacing the recovery secret."""
+
+import json
+import os
+import pty
+import re
+import select
+import shutil
+import subprocess
+import zlib
+
+import harness
+import test_peers
+from declared_server import environment, kill
+from harness import Ledger
+from joined_cluster import JoinedClusterTest
+from keyrings import confirm_secret, keys_in, outcome, put_objects
+from one_server import OneServerTest
+from test_key_bundles import is_encrypted
+from test_sealed_secrets import files_with
+
+KEY_CODES = re.compile("recovery_|key|secret")
+
+
+def key_problems(status):
+    return [each["code"] for each in status["problems"] if KEY_CODES.search(each["code"])]
+
+
+def kit_in(directory):
+    return json.loads((directory / "recovery.kit").read_text().partition("\n")[2])
+
+
+class OneMachine(OneServerTest):
+    def setUp(self):
+        super().setUp()
+        self.ledger, self.secret, self.home = Ledger(), self.base / "secret", self.config.parent
+        self.drive = self.home / "data/drives/0/metadata/node"
+        self.start()
+        put_objects(self.ledger, self.s3, "data")
+
+    def assert_rejected(self, reason, text, *options):
+        before = kit_in(self.home)["record"]
+        (self.base / "typed").write_text(text)
+        done = self.run_admin("secret", "confirm", "typed", *options)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertIn(reason, done.stderr)
+        self.assertEqual(kit_in(self.home)["record"], before)
+
+    def test_one_command_ends_the_warning_and_the_secret_restores_later_keys(self):
+        self.wait_for_status(lambda status: key_problems(status) == ["recovery_secret"])
+        self.assertIn("predastore secret create", self.status_text())
+        self.secret.write_bytes(self.create_on_a_terminal() + b"\r\n")
+        self.cli("kms", "rotate", "--wait")
+        self.cli("kms", "retire", "default", 1, "--yes")
+        self.wait_for(
+            "the kit drops the retired key",
+            lambda: [each["name"] for each in kit_in(self.drive)["items"]].count("default") == 1,
+        )
+        self.wait_for_status(lambda status: not key_problems(status))
+        self.stop()
+        self.assertEqual(files_with(self.base, self.secret.read_text().strip()), {"secret"})
+
+        (self.home / "keyring").unlink()
+        self.start()
+        self.assertEqual(outcome(self.s3.get_object, Bucket="data", Key="object-100")[0], 503)
+        self.assertIn("restored 1 key", self.cli("secret", "confirm", self.secret).stdout)
+        self.wait_for(
+            "the key is used",
+            lambda: outcome(self.s3.get_object, Bucket="data", Key="object-100")[0] == 200,
+        )
+        self.ledger.verify(self.s3)
+
+    def create_on_a_terminal(self):
+        keyboard, terminal = pty.openpty()
+        for descriptor in (keyboard, terminal):
+            self.addCleanup(os.close, descriptor)
+        command = [harness.BINARY, "secret", "create", "--config", self.config]
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
+        process = subprocess.Popen(command, env=environment({}), start_new_session=True, **streams)
+        self.addCleanup(kill, process)
+        shown = b""
+        while b"Recovery secret: " not in shown:
+            self.assertTrue(select.select([keyboard], [], [], 120)[0], shown)
+            shown += os.read(keyboard, 4096)
+        os.write(keyboard, shown.split()[0] + b"\n")
+        self.assertEqual(process.wait(120), 0)
+        return shown.split()[0]
+
+    def test_a_wrong_secret_changes_nothing_and_a_restore_revives_no_replaced_one(self):
+        self.assertIn("directory of the node", self.run_admin("secret", "create", "data/s").stderr)
+        confirm_secret(self.run_admin, self.secret)
+        first = self.secret.read_text()
+        self.assert_rejected("mistyped", first[:30] + first[32:], "--replace")
+        foreign = f"psr1-{'0' * 72}{zlib.crc32(b'0' * 72):08x}"
+        self.assert_rejected("another cluster", foreign, "--replace")
+        self.assert_rejected("not a recovery secret", "password" * 8, "--replace")
+        second = self.cli("secret", "create", "--replace").stdout
+        self.assert_rejected("add --replace", second)
+        self.cli("meta", "backup", "backup")
+
+        (self.base / "ca").mkdir()
+        shutil.copy(self.home / "ca.pem", self.base / "ca")
+        shutil.move(self.home / "ca.key", self.base / "ca")
+        self.assert_rejected("would not restore the CA", second, "--replace")
+        self.assertTrue(self.query("secret", "confirm", "typed", "--replace", "--ca=ca")["has_ca"])
+        self.stop()
+        shutil.rmtree(self.home / "data/meta")
+        self.cli("meta", "restore", "backup", "--yes")
+        self.start()
+        self.cli("kms", "key", "create", "later")
+        self.assert_rejected("was replaced", first, "--replace")
+        self.ledger.verify(self.s3)
+
+    def test_a_modified_drive_does_not_redirect_the_keys(self):
+        confirm_secret(self.run_admin, self.secret)
+        self.stop()
+        record = kit_in(self.drive)["record"]
+        body = json.dumps({"record": record | {"public_key": "09" * 32, "generation": 2**50}})
+        header = f"predastore-recovery-kit 1 {zlib.crc32(body.encode()):08x}\n"
+        (self.drive / "recovery.kit").write_text(header + body)
+        self.start()
+        self.cli("kms", "key", "create", "later")
+        kit = kit_in(self.drive)
+        self.assertEqual(kit["record"], record)
+        self.assertIn("later", [each["name"] for each in kit["items"]])
+
+
+class ThreeNodes(JoinedClusterTest):
+    def test_a_node_that_misses_the_proof_is_reported_until_its_drive_is_encrypted(self):
+        cluster = self.cluster
+        cluster.kill(3)
+        cluster.wait_for_status(state="degraded")
+        confirm_secret(cluster.run_admin, cluster.base / "secret")
+        cluster.wait_for_problem("drives of n3 do", code="recovery_incomplete")
+        copy = cluster.dir / "n3/data/drives/0/metadata/node/secrets.seal"
+        self.assertTrue(keys_in(copy))
+        cluster.start(3)
+        cluster.wait_for_status(lambda status: not key_problems(status), state="healthy")
+        self.assertIn("predastore-encrypted", copy.read_text())
+
+
+class Peers(test_peers.PodTest):
+    def test_peers_need_no_proof_and_reveal_no_key_during_an_outage(self):
+        self.start(1, 2, 3)
+        self.wait_for_probe(1, "health")
+        volumes = [self.base / f"volume-{number}" for number in (1, 2, 3)]
+        self.wait_for("the keys are encrypted", lambda: all(map(is_encrypted, volumes)))
+        self.wait_for_status(lambda status: not key_problems(status), state="healthy")
+        kill(self.pods[3])
+        self.wait_for_status(state="degraded")
+        self.write_objects()
+        self.start(3)
+        self.wait_for_status(state="healthy")
+        self.assertTrue(all(map(is_encrypted, volumes)))
+        self.assertEqual(harness.find_files(self.base, "bundle.shares"), [])
+
+
+if __name__ == "__main__":
+    harness.main()
