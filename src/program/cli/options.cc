@@ -317,6 +317,10 @@ int cluster_set(const ClusterChoice& cluster, const api::SetCluster& request) {
                reply.body.feature_level);
   if (reply.exit_code == kExitOk && request.bulk_transport == kBulkOverUnencryptedTcp)
     fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
+  if (reply.exit_code == kExitOk && request.encryption == true)
+    fmt::print(stderr,
+               "note: encrypted objects are lost with their keys. `predastore status` warns until "
+               "a recovery secret protects these\n");
   if (reply.body.encryption && reply.body.compression != "none" &&
       (request.encryption.has_value() || request.compression))
     fmt::print(stderr, "note: encrypted objects are not compressed\n");
