@@ -192,7 +192,8 @@ Result<RecoveryKey> RecoveryKey::parse(std::string_view text) {
     text = canonical->reveal();
     key.cluster_prefix_ = text.substr(kSecretPrefix.size() + 1, kGroupDigits);
   }
-  if (text.size() < kAnySecretMinBytes || text.find('\n') != std::string_view::npos)
+  const auto is_control = [](unsigned char byte) { return byte < ' '; };
+  if (text.size() < kAnySecretMinBytes || std::ranges::any_of(text, is_control))
     return make_error(ErrorCode::InvalidArgument,
                       "this is not a recovery secret. Supply the line that starts with psr1-, or "
                       "with a peer list, the cluster secret");

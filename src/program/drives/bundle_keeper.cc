@@ -136,7 +136,10 @@ Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t dri
 
 // Order of writes: drive.key in each directory, the key files, and the removal of the shares.
 Task<Result<void>> BundleKeeper::update_drive_key(const Layout* layout) {
-  const DriveKeyGoal goal{public_keys, config_.startup.bundle_key_id, layout->is_complete};
+  DriveKeyGoal goal{public_keys, config_.startup.bundle_key_id, layout->is_complete};
+  // A peer that has missed a replacement reaches the metadata only with its next secret.
+  if (public_keys.empty() && !goal.derived_id.empty() && goal.derived_id != key_id_)
+    goal.public_keys.push_back(config_.startup.recovery_public_key);
   PREDA_CO_TRY(const auto files,
                plan_drive_key(layout->drive_keys, goal, crypto::process_bundle_keys()));
   if (files.empty()) co_return Result<void>{};

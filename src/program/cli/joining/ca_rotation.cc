@@ -136,6 +136,7 @@ Result<void> run_rotation_step(const CaRotationOptions& options) {
         config.node_name);
   } else {
     PREDA_CHECK(rotation.finish());
+    if (peers.empty()) add_ca_to_recovery_kit(config, options.ca_directory);
     fmt::print(
         "removed the old CA from {}\nThe node closes the connections of old certificates "
         "within seconds\n",

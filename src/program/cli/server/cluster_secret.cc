@@ -62,6 +62,7 @@ Result<crypto::Secret> load_secret_text(const std::string& file) {
       return make_error(ErrorCode::InvalidArgument, "the file is too large to be a secret");
     text.resize(size);
   }
+  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);  // a byte order mark
   text.erase(text.find_last_not_of(" \t\r\n") + 1);
   text.erase(0, text.find_first_not_of(" \t\r\n"));
   return crypto::Secret{std::move(text)};

@@ -111,7 +111,11 @@ Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, I
   PREDA_CO_TRY(kms::KeyReport report, co_await manager->fetch_report(deadline));
   for (kms::MasterKey& key : report.keys) count_kit_as_export(*shared, key);
   KeyHealth health = judge_keys(report);
-  if (reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) {
+  // An operator who relies on exports must still learn of a stale one.
+  const bool has_export = std::ranges::any_of(report.keys, [](const kms::MasterKey& key) {
+    return std::ranges::any_of(key.versions, &kms::KeyVersion::is_exported);
+  });
+  if (!has_export && reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) {
     std::erase_if(health.findings, [](const admin::Finding& finding) {
       return std::string_view{finding.cause.advice->code} == "keyring_export";
     });
