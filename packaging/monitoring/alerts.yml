@@ -230,13 +230,13 @@ groups:
       - alert: PredastoreKeyringNotExported
         expr: |
           max by (job) (predastore_kms_unexported_versions) > 0
-          unless on (job) job_code:muted_health_checks:count{code="keyring_export"}
+          unless on (job) job_code:muted_health_checks:count{code=~"keyring_export|recovery_secret"}
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }} uses a master key that has not been exported."
-          runbook: guides/encryption.md#back-up-the-keyring
+          runbook: guides/secrets.md#the-recovery-secret
 
       - alert: PredastoreMasterKeyUnavailable
         expr: max by (job) (predastore_kms_nodes_missing_keys + predastore_kms_nodes_without_vault) > 0

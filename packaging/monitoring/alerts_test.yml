@@ -377,7 +377,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: predastore uses a master key that has not been exported.
-              runbook: guides/encryption.md#back-up-the-keyring
+              runbook: guides/secrets.md#the-recovery-secret
 
   - interval: 1m
     input_series:

@@ -27,7 +27,7 @@ class Protection(StorageTest):
         page = self.open()
         expect(fact(page, "Keyring export")).to_contain_text("Not exported")
         expect(fact(page, "Metadata backup")).to_contain_text("Not scheduled")
-        expect(page.locator(".problems li", has_text="kms export").first).to_be_visible()
+        expect(page.locator(".problems li", has_text="secret create").first).to_be_visible()
         expect(page.locator(".health.tone-warning")).to_be_visible()
         expect(link(page, "Encryption")).to_have_attribute("title", "Needs attention")
         review(page, "overview-protection")

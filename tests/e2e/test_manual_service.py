@@ -130,6 +130,7 @@ class Service(unittest.TestCase):
         shell.run(create)
         shell.run(restart)
         shell.wait(check)
+        shell.follow("guides/secrets.md", "The recovery secret")
         shell.follow(ENCRYPTION, "Rotate a master key")
         old = shell.config.with_name("keyring")
         harness.wait_for("the old file has no key", lambda: not keyrings.keys_in(old), 120)
@@ -138,7 +139,7 @@ class Service(unittest.TestCase):
     def test_the_objects_outlive_a_lost_sealing_key(self) -> None:
         self.install_with_objects()
         shell = self.shell
-        discard, rotate, export, check = manual.steps(ENCRYPTION, "Sealed secrets")
+        discard, rotate, check = manual.steps(ENCRYPTION, "Sealed secrets")
         shell.run(discard.commands)  # By mistake: nothing is lost yet.
         self.restart_and_verify()
 
@@ -150,7 +151,6 @@ class Service(unittest.TestCase):
         shell.values["KEY_ID"] = re.search(r"\bPS\w{18}\b", shell.run(discard))[0]
         secret = re.search(r"secret_access_key +(\S+)", shell.run(rotate))[1]
         shell.env["AWS_SECRET_ACCESS_KEY"] = secret
-        shell.run(export)
         shell.run(check)
         self.restart_and_verify()
 

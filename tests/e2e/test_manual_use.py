@@ -134,10 +134,10 @@ class Keyring(ManualTest):
     def test_an_object_survives_a_rotation(self) -> None:
         self.reader.values["/mnt/safe"] = self.directory
         self.reader.wait("predastore kms key ls | grep default")
-        enable, export, check = manual.steps(ENCRYPTION, "Enable encryption")
+        enable, check = manual.steps(ENCRYPTION, "Enable encryption")
         self.reader.run(enable)
         self.assertEqual(self.put(self.bucket("photos"), "cat")["ServerSideEncryption"], "AES256")
-        self.reader.run(export)
+        self.reader.follow("guides/secrets.md", "The recovery secret")
         self.reader.wait(check)
         self.reader.follow(ENCRYPTION, "Rotate a master key")
         self.assertEqual(self.s3.get_object(Bucket="photos", Key="cat")["Body"].read(), b"purr")
@@ -182,15 +182,13 @@ class Vault(ManualTest):
         self.assertEqual(self.s3.get_object(Bucket=bucket, Key="cat")["Body"].read(), b"purr")
 
     def save_cached_keys(self) -> None:
-        rotate, export, count, cancel, retire, check = manual.steps(ENCRYPTION, "Failures")
+        rotate, count, retire, check = manual.steps(ENCRYPTION, "Failures")
         self.cluster.wait_for_problem("cannot use Vault")
         self.assertIn("current", self.reader.run(retire.commands, codes=(1,)))
-        job = re.search(r"(\d+) +key-rotation", self.reader.run(rotate))[1]
-        self.reader.values |= {"JOB_ID": job, "/mnt/safe": self.directory}
-        self.reader.run(export)
+        self.reader.run(rotate)
         self.reader.wait(f"{count.commands.strip()} | grep -E 'current +1 '")
-        for step in (count, cancel, retire):
-            self.reader.run(step)
+        self.assertRegex(self.reader.run(count), "previous +1 ")
+        self.reader.run(retire)
         self.reader.wait(check)
 
 

@@ -118,7 +118,7 @@ export const SECTIONS: Section[] = [
       label: "Encryption",
       icon: "lock",
       Page: EncryptionPage,
-      isMarkedBy: hasCode(/^(key_|keyring_|sealing_|secret_)/),
+      isMarkedBy: hasCode(/^(key_|keyring_|recovery_(secret|incomplete)|sealing_|secret_)/),
       isOffered: needs("predastore:GetKmsStatus"),
     },
   ),

@@ -37,7 +37,7 @@ export function Protection({ status, isStale }: { status: Status; isStale: boole
           item("Scrub", scrub, /^(scrub_|drive_suspect|data_damaged)/),
           item("Metadata journal", journalSummary(status), /^metadata_journal/),
           item("Metadata backup", backup, /^metadata_backup/),
-          item("Keyring export", keyring, /^keyring_export/),
+          item("Keyring export", keyring, /^(keyring_export|recovery_incomplete)/),
           item("Standby", standbySummary(status), /standby/),
           item("Replication", replication, /^replication_/),
         ]}
@@ -94,7 +94,7 @@ function keyringSummary({ keys, exported_ms: exportedMs }: Schema<"KmsStatus">):
   if (versions.length === 0) return ["neutral", "No keys", "The keyring has no master key"];
   const missing = versions.filter(({ exported }) => !exported).length;
   if (missing > 0) return ["warning", "Not exported", `${plural(missing, "key version")} without an export`];
-  return ["success", "Exported", exportedMs === undefined ? "Time not recorded" : formatAge(exportedMs)];
+  return ["success", "Exported", exportedMs === undefined ? "Recovery secret or export" : formatAge(exportedMs)];
 }
 
 function standbySummary({ standby, standbys, leader }: Status): Summary {
