@@ -95,7 +95,7 @@ predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LIN
 predastore_folder(admin COLD USES replication events cluster activity kms access lifecycle repair jobs shard meta s3wire http ring model
                   crypto telemetry env base
                   LINKS Boost::json library::prometheus-cpp)
-predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access s3wire model crypto env base
+predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access s3wire model crypto telemetry env base
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console COLD USES admin iam s3 access meta outbound s3wire http crypto telemetry env digest base

@@ -11,9 +11,10 @@ namespace predastore::minio_admin {
 struct PolicyDocument {
   std::string original{};    // as MinIO's clients read and write it
   std::string translated{};  // as IAM evaluates it
+  bool drops_administration = false;  // an Allow of single admin: actions has no effect
 };
 
-// As `import iam`, but a policy that would lose a part of its meaning is InvalidArgument.
+// As `import iam`, but a policy that would lose a Deny or access to S3 is InvalidArgument.
 Result<PolicyDocument> translate_policy(std::string_view text);
 
 // An account stores a built-in policy when it first attaches it.

@@ -13,6 +13,7 @@
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
 #include "s3wire/dates.h"
+#include "telemetry/log.h"
 
 namespace predastore::minio_admin {
 namespace {
@@ -92,8 +93,11 @@ Result<void> put_policy(const Call& call) {
   if (managed == nullptr && find_built_in_policy(name) != nullptr) {
     PREDA_CHECK(call.authorize("CreatePolicyVersion", {{"PolicyArn", policy_arn(call, name)}}));
   }
-  return managed == nullptr ? create_policy(call, name, document)
-                            : replace_policy(call, *managed, document);
+  PREDA_CHECK(managed == nullptr ? create_policy(call, name, document)
+                                 : replace_policy(call, *managed, document));
+  if (document.drops_administration)
+    telemetry::log_warn("ignored the administrative permissions of a policy; only an unconditional admin:* has an equivalent", {{"policy", name}});
+  return {};
 }
 
 // As in MinIO, removing a missing policy succeeds.
