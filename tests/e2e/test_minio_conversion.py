@@ -175,6 +175,10 @@ class Conversion(ConversionTest):
             self.assertEqual(fetch(self.address, "/-/live")[0], 200)
             for path in ("/minio/health/ready", "/minio/health/cluster", "/-/ready", "/data/a/1"):
                 self.assertEqual(fetch(self.address, path)[0], 503, path)
+            (self.base / "mc").symlink_to(BINARY.resolve())
+            job = self.spawn(["./mc", "ls", "local"], self.variables(), "job")
+            self.expect_log("waiting for the server", "job")
+            self.assertIsNone(job.poll())
             self.minio.start()
             self.minio.store.put("photos", "during", b"the copy")
             self.expected = contents(self.minio.store)

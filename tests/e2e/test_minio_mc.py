@@ -68,6 +68,65 @@ mc event add s/locked arn:minio:sqs::HOOK:webhook --event put,delete --suffix .j
 mc event add s/locked arn:minio:sqs::HOOK:webhook --event put,delete --suffix .jpg
 mc event add -p s/locked arn:minio:sqs::HOOK:webhook --event put,delete --suffix .jpg
 mc event add s/locked arn:minio:sqs::HOOK:webhook --prefix logs/ --suffix .txt
+mc event ls s/locked | sort
+mc event rm s/locked arn:minio:sqs::HOOK:webhook --event put,delete --suffix .jpg
+mc mb s/work
+mc mirror --exclude '*.png' seed s/work/site >/dev/null
+echo changed | mc pipe s/work/site/a.txt >/dev/null
+echo extra | mc pipe s/work/site/extra.txt >/dev/null
+mc mirror seed s/work/site >/dev/null; mc cat s/work/site/a.txt
+mc mirror --remove absent s/work/site >/dev/null; mc head -n 1 s/work/site/extra.txt
+mc mirror --overwrite --remove seed s/work/site >/dev/null
+mc mirror s/work/site $HOME/site >/dev/null && diff -r seed $HOME/site
+mc mv s/work/site/a.txt s/work/moved.txt >/dev/null
+mc find s/work --name '*.txt'
+mc du s/work
+mc tree s/work
+mc stat s/work | grep -e Name -e Type
+mc stat s/work/moved.txt | grep -e Name -e Size -e ETag
+mc stat s/work/moved
+mc stat s/absent
+mc ls --json s/work | grep -o '"key":"[^"]*"'
+mc rm s/work/absent
+mc rm -r s/work/site
+mc rm -r --force --older-than 1d s/work
+mc rm -r --force s/work/site/sub/
+mc mb --with-versioning s/gone && mc cp -r seed s/gone >/dev/null
+mc rm -r --force s/gone >/dev/null; mc ls -r --versions s/gone | wc -l
+mc rb s/gone
+mc rb --force s/gone s/absent
+mc version info s/work
+mc version suspend s/work
+mc anonymous get s/files
+mc anonymous get s/work
+mc anonymous list s/inbox
+mc ilm rule ls s/work
+mc ilm rule add --expire-days 7 --prefix tmp/ --tags 'a=b&c=d' s/work >/dev/null
+mc ilm add --expiry-days 9 s/work/old >/dev/null
+mc ilm rule add --noncurrent-expire-days 3 --expire-delete-marker s/work >/dev/null
+mc ilm export s/work | mc ilm import s/inbox
+mc ilm rule rm --all --force s/work >/dev/null
+mc tag set s/work 'team=a&kind=b' >/dev/null; mc tag list s/work | grep team
+mc retention set --default governance 30d s/locked
+mc retention set --default governance 30d s/inbox
+mc retention info --default s/locked
+mc encrypt set sse-s3 s/locked
+mc encrypt info s/locked
+mc quota set s/work --size 1GiB
+mc quota info s/work
+printf 'piped\\napp-secret\\n' | mc admin user add s
+mc admin group add s team piped
+mc admin policy attach s readonly --group team
+mc admin group info s team
+mc admin group ls s
+mc admin policy entities s --group team | grep -c readonly
+mc admin accesskey create s app --access-key second --secret-key app-secret >/dev/null
+mc admin accesskey ls s app | grep -o second
+mc admin user svcacct disable s second >/dev/null
+mc admin info s | grep -o '1 drive online'
+mc admin config set s api cors_allow_origin=http://app.test
+curl -sI -H 'Origin: http://other.test' $URL/files/renamed | grep -ci allow-origin
+cd $HOME && mc mb -p volume && mc cp ../seed/a.txt volume/ >/dev/null && mc ls volume
 """
 READ = {"Effect": "Allow", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::files/*"]}
 
@@ -75,10 +134,11 @@ READ = {"Effect": "Allow", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:
 def observe(store):
     seen = {}
     for bucket in store.buckets():
-        for name in ("versioning", "notification"):
-            document = store.call("GET", bucket, query={name: ""}).xml()
-            tags = ("Status", "Event", "Value")
-            seen[bucket, name] = sorted(each.text for each in document.iter() if each.tag in tags)
+        for name in ("versioning", "notification", "lifecycle"):
+            document = store.request("GET", bucket, query={name: ""}).xml()
+            tags = ("Status", "Event", "Value", "Prefix", "Days", "NoncurrentDays")
+            texts = (each.text for each in document.iter() if each.tag in tags)
+            seen[bucket, name] = sorted(filter(None, texts))
         address = store.endpoint.removeprefix("http://")
         seen[bucket] = fetch(address, f"/{bucket}")[0]
         for key in (each.key for each in store.versions(bucket) if each.size):
@@ -88,7 +148,7 @@ def observe(store):
                 *map(got.headers.get, ("content-type", "cache-control", "x-amz-meta-team")),
                 fetch(address, f"/{bucket}/{quote(key)}")[0],
             )
-    for key in ("app", "off", "key"):
+    for key in ("app", "off", "key", "piped", "second"):
         user = store.replace(access_key=key, secret_key="app-secret")
         seen[key] = [user.request(method, "files", "renamed").status for method in ("GET", "PUT")]
     return seen

@@ -115,6 +115,7 @@ class Setups(Observer, unittest.TestCase):
             self.assert_stores(sdk(), bucket)
         self.assertEqual(http_get(f"{URL}/public/file"), DATA)
         self.assertIsNone(http_get(f"{URL}/private/file"))
+        podman("exec", "s3", "wget", "-q", "--spider", f"{URL}/minio/health/live")
 
     def test_an_old_service_names_the_program_and_is_checked_with_bash(self):
         self.start(f"--env=MINIO_ACCESS_KEY={KEY[0]}", f"--env=MINIO_SECRET_KEY={KEY[1]}",

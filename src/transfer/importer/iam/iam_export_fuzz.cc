@@ -2,13 +2,16 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "importer/directory/server_config.h"
 #include "importer/iam/iam_export.h"
 
 namespace importer = predastore::importer;
 
-// The input is an archive, and also the files of one, a line each. Every rejection has a reason.
+// The input is a configuration, an archive, and also the files of one, a line each. Every rejection has a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view text{reinterpret_cast<const char*>(data), size};
+  for (const auto& loss : importer::parse_server_config(text).losses)
+    PREDA_ASSERT(loss.first.find('\n') == std::string::npos);
   auto files = importer::expand_zip_archive(text);
   if (!files) {
     PREDA_ASSERT(files.error().code == predastore::ErrorCode::InvalidArgument);
