@@ -37,7 +37,8 @@ bool can_deny(const std::string& pattern) {
 Result<void> check_actions(const copy::MinioStatement& statement) {
   if (statement.is_not_action) return {};
   for (const std::string& action : statement.actions) {
-    const bool is_dropped = action.starts_with("admin:") || action.starts_with("kms:") || action.starts_with("sts:");
+    const bool is_dropped =
+        action.starts_with("admin:") || action.starts_with("kms:") || action.starts_with("sts:");
     if (action == "*" || (is_dropped && !statement.is_deny)) continue;
     if (!action.starts_with("s3:"))
       return malformed_policy(fmt::format(
@@ -91,15 +92,16 @@ Result<PolicyDocument> translate_policy(std::string_view text) {
   const bool allows_some = std::ranges::any_of(*statements, [](const copy::MinioStatement& each) {
     return !each.is_deny && copy::concerns_administration(each);
   });
-  if (allows_all)
-    copy::add_administration(translation->document, "Allow");
+  if (allows_all) copy::add_administration(translation->document, "Allow");
   if (translation->document.empty())
     return malformed_policy(
-        "no statement applies to an S3 request. Check the actions and resources. For administrators, allow admin:*");
+        "no statement applies to an S3 request. Check the actions and resources. For "
+        "administrators, allow admin:*");
   // The translation covers only S3, but such a Deny also overrides consoleAdmin.
   if (std::ranges::any_of(*statements, denies_administration))
     copy::add_administration(translation->document, "Deny");
-  return PolicyDocument{std::string{text}, std::move(translation->document), allows_some && !allows_all};
+  return PolicyDocument{std::string{text}, std::move(translation->document),
+                        allows_some && !allows_all};
 }
 
 bool BuiltInPolicy::is_translated_as(std::string_view stored) const {

@@ -9,8 +9,8 @@
 namespace predastore::minio_admin {
 
 struct PolicyDocument {
-  std::string original{};    // as MinIO's clients read and write it
-  std::string translated{};  // as IAM evaluates it
+  std::string original{};             // as MinIO's clients read and write it
+  std::string translated{};           // as IAM evaluates it
   bool drops_administration = false;  // an Allow of single admin: actions has no effect
 };
 

@@ -30,11 +30,15 @@ TEST(BuiltInPolicies, a_translation_without_the_deny_of_listeners_is_different) 
 TEST(PolicyDocuments, only_an_unconditional_allow_of_all_admin_actions_administers) {
   const auto with = [](const std::string& fields) {
     return translate_policy(R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow",)"
-                            R"("Action":"s3:*","Resource":"arn:aws:s3:::*"},{"Effect":"Allow",)" + fields + "}]}").value();
+                            R"("Action":"s3:*","Resource":"arn:aws:s3:::*"},{"Effect":"Allow",)" +
+                            fields + "}]}")
+        .value();
   };
-  EXPECT_EQ(with(R"("Action":"admin:*")").translated, find_built_in_policy("consoleAdmin")->document.translated);
-  for (const char* fields : {R"("Action":"admin:ServerInfo")", R"("Action":"admin:*","Resource":"arn:aws:s3:::b")",
-                             R"("Action":"admin:*","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}})"}) {
+  EXPECT_EQ(with(R"("Action":"admin:*")").translated,
+            find_built_in_policy("consoleAdmin")->document.translated);
+  for (const char* fields :
+       {R"("Action":"admin:ServerInfo")", R"("Action":"admin:*","Resource":"arn:aws:s3:::b")",
+        R"("Action":"admin:*","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}})"}) {
     EXPECT_TRUE(with(fields).drops_administration) << fields;
     EXPECT_EQ(with(fields).translated, find_built_in_policy("readwrite")->document.translated);
   }

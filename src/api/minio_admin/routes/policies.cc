@@ -96,7 +96,10 @@ Result<void> put_policy(const Call& call) {
   PREDA_CHECK(managed == nullptr ? create_policy(call, name, document)
                                  : replace_policy(call, *managed, document));
   if (document.drops_administration)
-    telemetry::log_warn("ignored the administrative permissions of a policy; only an unconditional admin:* has an equivalent", {{"policy", name}});
+    telemetry::log_warn(
+        "ignored the administrative permissions of a policy; only an unconditional admin:* has an "
+        "equivalent",
+        {{"policy", name}});
   return {};
 }
 

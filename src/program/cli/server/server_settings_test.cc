@@ -208,10 +208,15 @@ TEST_F(ServerSettingsTest, the_image_stores_its_data_where_the_setup_expects_it)
 TEST(DriveUrls, those_of_one_host_are_directories) {
   EXPECT_THAT(location_in_image({}, {"http://pod-{0...0}.svc/export-{0...1}"}).value().directories,
               ElementsAre("/export-0", "/export-1"));
-  EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", "https://a:9000/x https://a:9000/y"}}, {}).value().directories, ElementsAre("/x", "/y"));
+  EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", "https://a:9000/x https://a:9000/y"}}, {})
+                  .value()
+                  .directories,
+              ElementsAre("/x", "/y"));
   EXPECT_FALSE(location_in_image({}, {"http://a/"}));
-  for (const char* urls : {"http://a{1...2}/x", "http://a/x http://b/y", "http://a:1/x http://a:2/y"})
-    EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", urls}}, {}).error().detail, HasSubstr("predastore import"));
+  for (const char* urls :
+       {"http://a{1...2}/x", "http://a/x http://b/y", "http://a:1/x http://a:2/y"})
+    EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", urls}}, {}).error().detail,
+                HasSubstr("predastore import"));
 }
 
 TEST_F(ServerSettingsTest, a_node_outside_the_volume_is_kept_and_reported) {

@@ -7,7 +7,8 @@
 
 namespace importer = predastore::importer;
 
-// The input is a configuration, an archive, and also the files of one, a line each. Every rejection has a reason.
+// The input is a configuration, an archive, and also the files of one, a line each. Every rejection
+// has a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view text{reinterpret_cast<const char*>(data), size};
   for (const auto& loss : importer::parse_server_config(text).losses)
