@@ -49,7 +49,7 @@ class Pod(DeclaredServerTest):
     def serve(self, drive, **variables):
         command = [BINARY, "minio", "server", f"http://pod-{{0...0}}.invalid{drive}"]
         self.spawn(command, self.variables | variables)
-        self.wait_for("the banner", lambda: f"API: {self.store.endpoint}\n" in self.read_log())
+        self.expect_log(f"API: {self.store.endpoint}\n")
 
     def job(self, script, code=0):
         done = self.execute(["sh", "-ec", script], self.variables)
@@ -85,14 +85,15 @@ class Pod(DeclaredServerTest):
                 host = store.endpoint.replace("//", f"//{key}:a-secret@")
                 listed = self.execute(["./mc", "admin", "user", "ls", "s"], {"MC_HOST_s": host})
                 seen[key].append(listed.returncode)
+                seen[key].append(user.request("DELETE", "app", query={"policy": ""}).status)
             for origin in ("http://app.test", "http://other.test"):
                 response = store.call("GET", "app", "a", headers={"origin": origin})
                 seen[origin] = "access-control-allow-origin" in response.headers
             return seen
 
         expected = access(old.store)
-        self.assertEqual(expected["operator"], [200, 200, 0])
-        self.assertEqual(expected["reader"], [200, 403, 1])
+        self.assertEqual(expected["operator"], [200, 200, 0, 204])
+        self.assertEqual(expected["reader"], [200, 403, 1, 403])
         self.assertFalse(expected["http://other.test"])
         old.kill()
         self.serve(old.drives[0])
@@ -129,6 +130,7 @@ class Pod(DeclaredServerTest):
             "mv s/app/logo local/app/logo",
             "mirror --remove absent s/app",
             "mirror --remove s/cache/absent s/app",
+            "mirror --remove s/app/log export/.predastore",
             "mb unset/bucket",
         ):
             self.job(f"mc {line}", code=1)

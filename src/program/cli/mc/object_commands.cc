@@ -21,9 +21,39 @@ Result<void> remove_object(Session& session, const Remote& at, const std::string
   return {};
 }
 
+bool is_in_server_volume(const std::string& path) {
+  std::error_code ignored;
+  for (fs::path at = fs::weakly_canonical(fs::absolute(path, ignored), ignored);
+       at.has_relative_path(); at = at.parent_path()) {
+    for (const char* const name : {"predastore.toml", "drive.id", ".predastore", ".minio.sys"}) {
+      if (fs::exists(at / name, ignored)) return true;
+    }
+  }
+  return false;
+}
+
+void warn_of_local_target(Session& session, const Remote& target) {
+  if (target.client != nullptr) return;
+  if (is_in_server_volume(target.key))
+    warn("files in a server's volume do not become objects. Copy them to local/BUCKET instead");
+  else if (!session.locate_new(target.key))
+    warn(fmt::format("`{}` starts with no alias, so it is a local path", target.key));
+}
+
 Result<void> remove_file(const std::string& path) {
+  if (is_in_server_volume(path))
+    return invalid(fmt::format("cannot remove {}: it is in a server's volume. Use an alias", path));
   if (::unlink(path.c_str()) != 0) return error_of(errno, "cannot remove " + path);
   return {};
+}
+
+// A single object needs no permission to list.
+Result<std::vector<Entry>> fetch_removed(Session& session, const Remote& at, Scope scope) {
+  if (scope.is_recursive || scope.has_versions || at.key.empty() || session.has("older-than") ||
+      session.has("newer-than"))
+    return fetch_entries(session, at, scope);
+  PREDA_TRY(const auto found, session.send(*at.client, at.on_object("HEAD"), "400 403 404"));
+  return std::vector<Entry>(found.status == 404 ? 0 : 1, Entry{at.key});
 }
 
 Result<void> remove_path(Session& session, const std::string& path) {
@@ -32,7 +62,7 @@ Result<void> remove_path(Session& session, const std::string& path) {
   if ((scope.is_recursive || scope.has_versions) && !session.has("force"))
     return invalid("the removal cannot be undone. To confirm it, pass --force");
   PREDA_TRY(const auto selects, entry_filter(session, at));
-  PREDA_TRY(std::vector<Entry> entries, fetch_entries(session, at, scope));
+  PREDA_TRY(std::vector<Entry> entries, fetch_removed(session, at, scope));
   const std::string folder = at.key.empty() || at.key.ends_with('/') ? at.key : at.key + '/';
   std::erase_if(entries, [&](const Entry& entry) {
     return entry.key != at.key && !(scope.is_recursive && entry.key.starts_with(folder));
@@ -133,6 +163,7 @@ Result<void> copy_paths(Session& session) {
   const std::string& last = session.arguments.back();
   PREDA_TRY(Remote target, session.verb == "mv" ? session.locate_new(last) : session.locate(last));
   PREDA_CHECK(check_target(session, target));
+  warn_of_local_target(session, target);
   if (session.has("recursive")) make_folder(target);
   PREDA_TRY(const bool is_into_folder, enter_folder(session, target));
   if (sources.size() > 1 && !is_into_folder)
@@ -206,6 +237,7 @@ Result<void> mirror_paths(Session& session) {
   PREDA_TRY(Remote source, session.locate(session.arguments[0]));
   PREDA_TRY(Remote target,
             source.client == nullptr ? session.locate_new(last) : session.locate(last));
+  warn_of_local_target(session, target);
   make_folder(source);
   make_folder(target);
   if (!is_server(source) && !is_server(target)) return mirror_folder(session, source, target);

@@ -89,10 +89,14 @@ void plan_subsystem(const std::string& name, const ConfigNode& target, ServerCon
 ServerConfigPlan parse_server_config(std::string_view text) {
   ServerConfigPlan plan;
   const Result<ConfigNode> root = access::policy::parse_json_tree(text);
-  if (!root || root->find("version") != nullptr) {
-    plan.notes.emplace_back(
-        "MinIO's configuration is encrypted, damaged or too old, so nothing from `mc admin config "
-        "set` is converted. Check it for CORS origins, root_access, plugins and audit targets");
+  if (!root) {
+    plan.losses.emplace_back("the settings of `mc admin config set`",
+                             "they are encrypted or damaged. Any CORS restriction, "
+                             "root_access=off, plugin or audit target among them ends");
+    return plan;
+  }
+  if (root->find("version") != nullptr) {
+    plan.notes.emplace_back("MinIO's config.json has an old format, and is not converted");
     return plan;
   }
   for (const ConfigNode& subsystem : root->children) {
