@@ -104,6 +104,28 @@ jobs:
           subject-checksums: build/digests
       - run: scripts/publish github build/dist
 
+  # Last, because PyPI never accepts a version twice.
+  pypi:
+    if: vars.PREDASTORE_PYPI == 'on'
+    needs: publish
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      id-token: write
+    environment: pypi
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: dist-*
+          path: build
+      - run: scripts/publish wheels build/wheels build/dist-amd64 build/dist-arm64
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          packages-dir: build/wheels
+
   site:
     needs: check
     runs-on: ubuntu-24.04

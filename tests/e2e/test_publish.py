@@ -84,6 +84,7 @@ class Publish(unittest.TestCase):
             output("buildah", "--root", self.base / "store", "--runroot", self.base / "run",
                    "--storage-driver=vfs", "build", "--format=docker", "--isolation=chroot",
                    "--arch", architecture, f"--tag=docker-archive:{archive}:localhost/p", context)
+        (out / f"predastore-{self.version}-{architecture}.whl").touch()
         output("sh", "-c", "sha256sum predastore* >SHA256SUMS", cwd=out)
         return out
 
@@ -120,7 +121,7 @@ class Publish(unittest.TestCase):
         damaged.mkdir()
         output("sh", "-c", "echo a >predastore; sha256sum pre* >SHA256SUMS; echo b >predastore",
                cwd=damaged)
-        for words in (("collect", damaged / "out"), ("registry",)):
+        for words in (("collect", damaged / "out"), ("wheels", damaged / "out"), ("registry",)):
             with self.assertRaisesRegex(AssertionError, "does not match its SHA256SUMS"):
                 self.publish(*words, damaged)
         self.assertFalse((damaged / "out").exists())
@@ -129,6 +130,8 @@ class Publish(unittest.TestCase):
         self.start_registry()
         files = self.base / "all"
         self.publish("collect", files, *map(self.make_release, ARCHITECTURES))
+        self.publish("wheels", self.base / "wheels", files)
+        self.assertEqual([path.suffix for path in (self.base / "wheels").iterdir()], [".whl"] * 2)
         with self.assertRaisesRegex(AssertionError, "the chart does not use the image"):
             self.publish("registry", files, PREDASTORE_IMAGE=f"{REGISTRY}/owner/other")
         pushed = self.publish("registry", files).splitlines()

@@ -67,7 +67,7 @@ class Release(unittest.TestCase):
         self.assertCountEqual(
             [line.split(":")[0] for line in checked.splitlines()],
             [self.artefact(each).name for each in
-             ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz",
+             ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz", "*.whl",
               "*.packages.cdx.json", "*.image.cdx.json", "*.minio.cdx.json")])
 
     def test_each_sbom_lists_the_contents_of_its_artefact(self):
