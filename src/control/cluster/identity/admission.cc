@@ -41,7 +41,9 @@ Result<void> Admission::admit(const Holder& holder) const {
     return refused("the node of this certificate was removed from the cluster");
   if (rules_.revoked.contains(holder.serial)) return refused("this certificate was revoked");
   if (!holder.name.empty() && rules_.revoked.contains(holder.name))
-    return refused("the name of this certificate was revoked. Issue one with another name");
+    return refused(
+        "the name of this certificate was revoked. Issue one with another name: `predastore cert "
+        "operator NAME`");
   const bool has_end = holder.ends_ms != 0;  // of a peer that is not connected yet it is not known
   if (has_end && clock_.wall_now().time_since_epoch().count() >= holder.ends_ms)
     return refused("this certificate has expired");

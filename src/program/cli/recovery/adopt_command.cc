@@ -113,7 +113,10 @@ void add_cert_restore_command(Command& cert) {
   Command command =
       cert.command("restore", "Restore the CA and an operator with the recovery secret");
   auto& options = command.state<procedures::AdoptionOptions>();
-  command.option("--ca", options.ca_directory, "Write the files to this new directory").required();
+  command
+      .option("--ca", options.ca_directory,
+              "Write ca.pem, ca.key and an operator to this directory")
+      .required();
   add_secret_option(command, options.secret_file);
   command.option("--config", options.config_file, "Use the node with this configuration file");
   command.runs([&options] {

@@ -43,7 +43,9 @@ Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config con
   // The server's user may have no permission to open the backup.
   PREDA_CO_TRY(auto file, co_await env.files.open(std::move(path), FileMode{}));
   PREDA_CO_CHECK(become_server_user(config));
-  PREDA_CO_CHECK(co_await backup::check_no_replica(&env.files, config.data_dir));
+  if (!keys.entries.empty()) {
+    PREDA_CO_CHECK(co_await backup::check_no_replica(&env.files, config.data_dir));
+  }
   if (const Result<void> stored = procedures::store_node_keys(config, keys); !stored)
     print_field("warning", "failed to store the keys of the backup: " + stored.error().detail);
   PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env, config));

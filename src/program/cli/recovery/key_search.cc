@@ -9,6 +9,7 @@
 #include "cli/recovery/source_output.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/variables.h"
+#include "crypto/key_files.h"
 #include "kms/key_records.h"
 #include "procedures/recovery/found_keys.h"
 
@@ -23,9 +24,14 @@ void add_secret_option(Command& command, std::string& file) {
 Result<std::optional<crypto::RecoveryKey>> load_recovery_key(const std::string& file) {
   crypto::Secret text;
   if (file.empty()) {
-    PREDA_TRY(NamedValue variable, Variables::of_process().load({crypto::kRecoverySecretVariable}));
-    if (variable.text.empty()) return std::optional<crypto::RecoveryKey>{};
-    text = crypto::Secret{std::move(variable.text)};
+    Result<NamedValue> variable = Variables::of_process().load({crypto::kRecoverySecretVariable});
+    if (!variable) {  // the start of the process may have emptied a pipe
+      const std::vector<crypto::RecoveryKey> known = crypto::process_recovery_keys();
+      if (known.empty()) return variable.error();
+      return std::optional{known.front()};
+    }
+    if (variable->text.empty()) return std::optional<crypto::RecoveryKey>{};
+    text = crypto::Secret{std::move(variable->text)};
   } else {
     PREDA_TRY(text, load_secret_text(file));
   }
@@ -37,8 +43,8 @@ Result<std::optional<crypto::RecoveryKey>> load_recovery_key(const std::string& 
 Result<kms::Keyring> load_supplied_keys(const node::Config& config,
                                         const DriveRestoreOptions& options) {
   PREDA_TRY(kms::Keyring keys, procedures::load_export(options.keyring_file, config.cluster_id));
-  const kms::RecoveryKit kit = procedures::load_node_kit(config, options.further_drives);
-  procedures::add_keys(keys, procedures::open_with_known_secrets(kit));
+  for (const kms::RecoveryKit& kit : procedures::load_kit_copies(config, options.further_drives))
+    procedures::add_keys(keys, procedures::open_with_known_secrets(kit));
   procedures::add_keys(keys, procedures::load_node_keys(config, options.further_drives));
   return keys;
 }

@@ -59,7 +59,7 @@ Result<std::string> count_keys_and_loss(const RecoveryPlan& plan, const journal:
   const auto* const needed = needed_keys_of(sources, plan.step);
   if (needed == nullptr) {
     print_field("keys", "not counted; after the start, `predastore status` names missing ones");
-    return plan.loss;
+    return "of the metadata, " + plan.loss;
   }
   PREDA_TRY(const bool loses_data, print_key_count(*needed, sources.scan, config, options));
   if (!loses_data) return plan.loss;

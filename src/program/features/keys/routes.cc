@@ -332,7 +332,10 @@ Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireM
           "master key {} still wraps {} bucket keys. Wait for the rotation job, or restart it with "
           "`predastore kms rotate {} --resume`{}",
           text, count->second, key.name,
-          is_lost ? ". If the version is permanently lost, pass --force" : ""));
+          is_lost
+              ? ". If the version is permanently lost, and `predastore secret confirm` does not "
+                "restore it, pass --force"
+              : ""));
   }
   if (!request.force && !version->is_retired) {
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));

@@ -46,7 +46,7 @@ class CertificatePlanner {
     if (local) return issue(*local, "the existing CA in " + ca_directory_.string(), true);
     if (options_.creates_ca) return create_authority();
     if (is_peer() || !options_.cluster_secret) return use_cluster_secret();
-    if (const auto* authority = current_authority(identity_.keys.opened, previous_ca())) {
+    if (const auto* authority = authority_of_secret()) {
       if (!had_operator())
         plan_.next_steps.emplace_back(
             "if the machine with ca.key is permanently lost, see `predastore cert restore --help`");
@@ -63,6 +63,16 @@ class CertificatePlanner {
           "changed.\nIf the secret is lost, add --new-ca, which continues without the access keys "
           "and the encrypted objects");
     return create_authority();
+  }
+
+  // If the node still has its ca.pem, no drive can introduce another CA.
+  const crypto::CertificateAuthority* authority_of_secret() const {
+    const kms::OpenKit& kit = identity_.keys.opened;
+    if (is_lost_file(config_.ca_file)) return current_authority(kit, previous_ca());
+    for (const crypto::CertificateAuthority& each : kit.authorities) {
+      if (crypto::is_signed_by(each.cert_pem(), previous_ca())) return &each;
+    }
+    return nullptr;
   }
 
   bool is_peer() const { return options_.cluster_secret && !options_.cluster_secret->text.empty(); }

@@ -26,6 +26,13 @@ std::vector<std::string> saved_directories_of(const node::Config& config,
   return directories;
 }
 
+// Empty if the file is unusable.
+kms::RecoveryKit load_kit_file(const std::string& path, const ClusterId& cluster) {
+  const auto text = host_files().load(path);
+  const auto kit = kms::decode_kit(text ? *text : "");
+  return kit && kit->record.cluster == to_hex(cluster.span()) ? *kit : kms::RecoveryKit{};
+}
+
 Result<void> add_to_key_file(const std::string& path, const kms::Keyring& added) {
   ConfigFiles& disk = host_files();
   if (!disk.exists(path))
@@ -62,17 +69,37 @@ kms::Keyring load_node_keys(const node::Config& config,
   return keys;
 }
 
+// A drive may have been in other hands. It replaces the secret of the node's own kit only if the
+// operator has supplied its secret.
 kms::RecoveryKit load_node_kit(const node::Config& config,
                                const std::vector<std::string>& further_drives) {
-  std::vector<std::string> directories = saved_directories_of(config, further_drives);
-  directories.insert(directories.begin(), fs::path{config.path}.parent_path());
-  kms::RecoveryKit kit;
-  for (const std::string& directory : directories) {
-    const auto text = host_files().load(fs::path{directory} / kms::kKitFile);
-    const auto copy = kms::decode_kit(text ? *text : "");
-    if (copy && copy->record.cluster == to_hex(config.cluster_id.span())) kit.merge(*copy);
+  kms::RecoveryKit kit =
+      load_kit_file(fs::path{config.path}.replace_filename(kms::kKitFile), config.cluster_id);
+  const bool has_own = kit.exists();
+  const std::vector<crypto::RecoveryKey> secrets = crypto::process_recovery_keys();
+  for (const kms::RecoveryKit& copy : load_kit_copies(config, further_drives)) {
+    if (!has_own ||
+        std::ranges::count(secrets, copy.record.public_key, &crypto::RecoveryKey::public_key) > 0)
+      kit.merge(copy);
   }
   return kit;
+}
+
+std::vector<kms::RecoveryKit> load_kit_copies(const node::Config& config,
+                                              const std::vector<std::string>& further_drives) {
+  std::vector<std::string> directories = saved_directories_of(config, further_drives);
+  directories.push_back(fs::path{config.path}.replace_filename(".").string());
+  std::vector<kms::RecoveryKit> copies;
+  for (const std::string& directory : directories) {
+    const auto names = host_files().list(directory);
+    if (!names) continue;
+    for (const std::string& name : *names) {
+      if (!name.starts_with(kms::kKitFile)) continue;
+      const kms::RecoveryKit copy = load_kit_file(fs::path{directory} / name, config.cluster_id);
+      if (copy.exists()) copies.push_back(copy);
+    }
+  }
+  return copies;
 }
 
 kms::Keyring open_with_known_secrets(const kms::RecoveryKit& kit) {

@@ -16,6 +16,10 @@ kms::Keyring load_node_keys(const node::Config& config,
 kms::RecoveryKit load_node_kit(const node::Config& config,
                                const std::vector<std::string>& further_drives = {});
 
+// Each readable copy, including those of earlier secrets.
+std::vector<kms::RecoveryKit> load_kit_copies(const node::Config& config,
+                                              const std::vector<std::string>& further_drives);
+
 // The keys that any recovery secret of this process opens.
 kms::Keyring open_with_known_secrets(const kms::RecoveryKit& kit);
 // The file of --keyring. Empty for an empty path.
@@ -23,6 +27,7 @@ Result<kms::Keyring> load_export(const std::string& path, const ClusterId& clust
 void add_keys(kms::Keyring& keys, const kms::Keyring& more);
 
 // The newest CA of the kit. Null if the kit has no CA of `known_ca_pem`, which is then newer.
+// The drives get a new kit at once, but their ca.pem can be a minute old.
 const crypto::CertificateAuthority* current_authority(const kms::OpenKit& kit,
                                                       const std::string& known_ca_pem);
 // Unique, because the cluster may have revoked the name of any earlier operator.
