@@ -102,12 +102,13 @@ class InCluster(DirectoryTest):
         self.assertIn("is encrypted", self.run_import("iam", minio.dir / "data{1...4}", code=1))
         printed = self.run_import("start", minio.dir / "data{1...4}", code=1)
         self.assertRegex(printed, "secret.*is encrypted.*import start URL")
-        self.assertRegex(printed, "table.csv.*is compressed")
+        self.assertNotIn("table.csv", printed)
         self.assertNotIn("pools", self.copy.buckets())
         self.run_import("start", *minio.drives, "--accept-losses")
         self.run_import("finish", "pools", code=1)
         self.run_import("finish", "pools", "--force", code=1)
-        self.assertEqual(self.keys("pools"), keys)
+        self.assertEqual(self.keys("pools"), [*keys, "table.csv"])
+        self.assertEqual(self.copy.call("GET", "pools", "table.csv").body, b"x" * 100_000)
 
     def test_the_import_waits_for_its_node_and_for_a_missing_mount(self):
         def wait_for_error(text):

@@ -4,6 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "volume/encoding/ciphers.h"
+#include "volume/encoding/decoding.h"
+#include "volume/encoding/s2.h"
 #include "volume/key_walk.h"
 #include "volume/system_files.h"
 
@@ -127,7 +130,7 @@ TEST_F(Volumes, transformed_versions_are_named_and_deleted_ones_are_hidden) {
     write(std::string{"1/b/"} + name + "/xl.meta", sample(name));
   write("1/b/old/xl.json", "{}");
   EXPECT_TRUE(mentions(read("1", "encrypted"), "is encrypted"));
-  EXPECT_TRUE(mentions(read("1", "compressed"), "is compressed"));
+  EXPECT_TRUE(read("1", "compressed") == std::string(99'999, 'x') + ",");
   EXPECT_TRUE(mentions(read("1", "tiered"), "remote tier"));
   EXPECT_TRUE(mentions(read("1", "old"), "unknown format"));
   EXPECT_EQ(read("1", "freed") + read("1", "purged"), "");
@@ -195,6 +198,145 @@ TEST_F(Volumes, the_fs_format_adds_metadata_and_a_changing_file_is_not_read) {
   EXPECT_EQ(load_bucket_settings(*drive, "b")->at("policy"), "{}");
   write("1/b/k", "longer");
   EXPECT_EQ(version.content->read(0).error().code, ErrorCode::Conflict);
+}
+
+std::string encoded_sample(const std::string& name) { return sample("../volume_encoding/" + name); }
+
+// The samples have the key 00 01 02 and so on. Those of 2023 wrap their keys with ChaCha20.
+crypto::Secret sample_key(char first = 0) {
+  std::string bytes(1, first);
+  while (bytes.size() < 32) bytes += static_cast<char>(bytes.size());
+  return crypto::Secret{bytes};
+}
+
+std::string sample_text(std::size_t size_bytes) {
+  std::string text;
+  for (int number = 0; text.size() < size_bytes; ++number) {
+    const std::string line = "line " + std::to_string(number) + " of the text\n";
+    for (int i = 0; i < 997; ++i) text += line;
+  }
+  return text.substr(0, size_bytes);
+}
+
+class EncodedVolumes : public Volumes, public testing::WithParamInterface<const char*> {
+ protected:
+  static constexpr const char* kOddName = "-\xc3\xa9&<\"\xe2\x80\xa8.bin";
+
+  void add(const std::string& path, const std::string& name) {
+    format("1", R"("1")");
+    write("1/" + path, encoded_sample(GetParam() + ("_" + name)));
+  }
+  VolumePtr drive(const crypto::Secret& key = sample_key()) const {
+    return open_volume({at("1")}, {}, key).value();
+  }
+  Version load(const std::string& name, const crypto::Secret& key = sample_key()) const {
+    return drive(key)->load_key("app", name, {}).versions.at(0);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Releases, EncodedVolumes, testing::Values("2023", "2025"));
+
+TEST_P(EncodedVolumes, compressed_and_encrypted_parts_are_read_from_any_offset) {
+  add("app/s3-mp.txt/xl.meta", "parts");
+  const Version version = load("s3-mp.txt");
+  ASSERT_EQ(version.obstacle, "");
+  EXPECT_FALSE(version.content->check());
+  for (const char* part : {"part.1", "part.3"})
+    add("app/s3-mp.txt/" + version.data_directory + "/" + part, part);
+  EXPECT_EQ(version.parts, (std::vector<Part>{{1, 9U << 20}, {3, 5000}}));
+  EXPECT_EQ(version.etag, "6ecaa82eb51a7d5aada20f6053f0c228-2");
+  const std::string expected = sample_text(9U << 20) + sample_text(5000);
+  std::string all;
+  while (all.size() < version.size_bytes) all += version.content->read(all.size()).value().text();
+  EXPECT_TRUE(all == expected);
+  for (const std::size_t offset : {3'000'001U, 17U, (9U << 20) + 4999, (9U << 20) - 1}) {
+    const Buffer block = version.content->read(offset).value();
+    EXPECT_TRUE(!block.empty() && block.text() == expected.substr(offset, block.size())) << offset;
+  }
+  EXPECT_FALSE(version.content->read(version.size_bytes));
+}
+
+TEST_P(EncodedVolumes, an_inline_object_keeps_its_etag_checksum_and_encryption) {
+  const std::string s3 = std::string{"s3"} + kOddName, kms = std::string{"ctx"} + kOddName;
+  add("app/" + s3 + "/xl.meta", "inline");
+  add("app/" + kms + "/xl.meta", "context");
+  for (const std::string& name : {s3, kms}) {
+    const Version version = load(name);
+    ASSERT_EQ(version.obstacle, "");
+    EXPECT_EQ(version.content->read(0).value().text(), sample_text(100));
+    EXPECT_EQ(version.headers.at("x-amz-checksum-crc32"), "CBO0Ew==");
+    EXPECT_EQ(version.headers.at("x-amz-server-side-encryption"),
+              name == s3 ? "AES256" : "aws:kms");
+    EXPECT_EQ(version.as_stored().etag, load(name, {}).etag);
+    EXPECT_EQ(version.as_stored().headers, load(name, {}).headers);
+  }
+  EXPECT_EQ(load(s3).etag, "3e17afd4acb91f8e81f8043dd05cf59c");
+  EXPECT_EQ(load(kms).etag, load(kms, {}).etag.substr(64));
+}
+
+TEST_P(EncodedVolumes, only_a_key_that_decrypts_nothing_is_wrong) {
+  add("app/s3-mp.txt/xl.meta", "parts");
+  add("app/renamed/xl.meta", "parts");
+  EXPECT_TRUE(check_static_key(drive()));
+  EXPECT_TRUE(mentions(load("renamed").obstacle, "does not decrypt"));
+  EXPECT_EQ(check_static_key(drive(sample_key(1))).error().code, ErrorCode::Unauthorized);
+  EXPECT_EQ(load("s3-mp.txt", sample_key(1)).content, nullptr);
+  EXPECT_TRUE(mentions(load("s3-mp.txt", {}).obstacle, "no valid MINIO_KMS_SECRET_KEY"));
+}
+
+TEST_P(EncodedVolumes, identities_need_the_key_but_their_fingerprint_does_not) {
+  add(".minio.sys/config/iam/users/app/identity.json/xl.meta", "user");
+  EXPECT_TRUE(mentions(load_identities(drive()).value().at("iam-assets/users.json"), "app-secret"));
+  EXPECT_TRUE(mentions(load_identities(drive({})).error().detail, "is encrypted"));
+  EXPECT_FALSE(check_static_key(drive(sample_key(1))));
+  EXPECT_EQ(load_stored_identities(drive()).value(), load_stored_identities(drive({})).value());
+}
+
+TEST_F(Volumes, encoded_data_that_cannot_be_decoded_never_becomes_an_object) {
+  format("1", R"("1")");
+  write("1/b/k/xl.meta", sample("compressed"));
+  Version stored = open("1").value()->load_key("b", "k", {}).versions.at(0).as_stored();
+  stored.encoding.attributes["actual-size"] = "0";
+  EXPECT_FALSE(decode_version(stored, "b", "k", {}).content->check());
+  stored.encoding.attributes["compression"] = "future";
+  EXPECT_TRUE(mentions(decode_version(stored, "b", "k", {}).obstacle, "unknown format"));
+  write("2/.minio.sys/format.json", R"({"version":"1","format":"fs"})");
+  write("2/.minio.sys/buckets/b/k/fs.json", R"({"meta":{"X-Minio-Internal-compression":"a"}})");
+  write("2/b/k", "data");
+  EXPECT_TRUE(
+      mentions(open("2").value()->load_key("b", "k", {}).versions.at(0).obstacle, "is compressed"));
+}
+
+TEST(VolumeDecoders, a_changed_or_shortened_ciphertext_is_rejected) {
+  const std::string intact = encoded_sample("dare_last");
+  EXPECT_EQ(decrypt_dare(sample_key(), intact).value(), "plaintext");
+  EXPECT_FALSE(decrypt_dare(sample_key(), encoded_sample("dare_not_last")));
+  for (std::size_t i = 0; i < intact.size(); ++i) {
+    std::string damaged = intact;
+    damaged[i] ^= 1;
+    EXPECT_FALSE(decrypt_dare(sample_key(), damaged)) << i;
+    EXPECT_FALSE(decrypt_dare(sample_key(), intact.substr(0, i))) << i;
+  }
+}
+
+TEST(VolumeDecoders, a_compressed_stream_must_have_its_recorded_size_and_checksum) {
+  const auto reaches_end = [](const std::string& stored, std::uint64_t size_bytes) {
+    return S2Stream{ByteWindow{Buffer::copy_of(stored)}, size_bytes}
+        .read(size_bytes - 1)
+        .has_value();
+  };
+  std::string stream = encoded_sample("s2_stream");
+  EXPECT_TRUE(reaches_end(stream, 5000));
+  EXPECT_FALSE(reaches_end(stream, 4999));
+  EXPECT_FALSE(reaches_end(stream, 5001));
+  EXPECT_FALSE(reaches_end(stream + stream, 5000));
+  stream[stream.find("line")] = 'L';
+  EXPECT_FALSE(reaches_end(stream, 5000));
+  using namespace std::string_view_literals;
+  EXPECT_EQ(decompress_s2_block("\x05\0x\x01\x01"sv).value(), "xxxxx");
+  // A block of 4 GiB, a copy from before the start, a repeat of no offset, and a copy past the end.
+  for (const auto block :
+       {"\xff\xff\xff\xff\x0f"sv, "\x05\0x\x01\x02"sv, "\x05\0x\x01\0"sv, "\x05\0x\x05\x01"sv})
+    EXPECT_FALSE(decompress_s2_block(block));
 }
 
 TEST(VolumeIdentities, a_key_is_exported_with_its_policy_or_not_at_all) {

@@ -64,6 +64,8 @@ Result<void> load_minio_encryption(Variables& variables, node::StartupOptions& s
   if (!startup.root_key) return {};
   // Earlier releases ignored this variable, so it must not prevent a start.
   if (const auto loaded = load_static_key(variables, startup.minio); !loaded) {
+    // For a conversion this is a wrong key, whose objects no consent may omit.
+    if (startup.minio.static_key.empty()) startup.minio.static_key = crypto::Secret{"invalid"};
     telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", loaded.error().detail}});
   }
   return {};

@@ -113,7 +113,17 @@ class DecodedContent final : public Content {
   DecodedContent(const Version& decoded, crypto::Secret key)
       : stored_(decoded.stored), parts_(decoded.parts), key_(std::move(key)) {}
 
-  Result<void> check() const override { return stored_->content->check(); }
+  Result<void> check() const override {
+    PREDA_CHECK(stored_->content->check());
+    // No read would notice data in a part that is recorded as empty.
+    std::uint64_t first_byte = 0;
+    for (std::size_t i = 0; i < parts_.size(); ++i) {
+      if (parts_[i].size_bytes == 0 && open_part(i, first_byte, kDecodedPartMaxBytes)(0))
+        return undecodable("has a part of unknown size");
+      first_byte += stored_->parts[i].size_bytes;
+    }
+    return {};
+  }
 
   Result<Buffer> read(std::uint64_t offset_bytes) const override {
     std::size_t index = 0;
@@ -125,7 +135,7 @@ class DecodedContent final : public Content {
     if (index == parts_.size())
       return make_error(ErrorCode::InvalidArgument, "the range exceeds the version");
     BlockReader reader = take_reader(index);
-    if (!reader) reader = open_part(index, first_byte);
+    if (!reader) reader = open_part(index, first_byte, parts_[index].size_bytes);
     PREDA_TRY(Buffer block, reader(offset_bytes));
     if (offset_bytes + block.size() < parts_[index].size_bytes) {
       const std::scoped_lock lock{mutex_};
@@ -144,7 +154,8 @@ class DecodedContent final : public Content {
     return found ? std::move(found.mapped()) : BlockReader{};
   }
 
-  BlockReader open_part(std::size_t index, std::uint64_t first_byte) const {
+  BlockReader open_part(std::size_t index, std::uint64_t first_byte,
+                        std::uint64_t decoded_bytes) const {
     std::uint64_t size_bytes = stored_->parts[index].size_bytes;
     BlockReader reader = [content = stored_->content, first_byte](std::uint64_t offset) {
       return content->read(first_byte + offset);
@@ -160,7 +171,7 @@ class DecodedContent final : public Content {
     }
     if (!stored_->encoding.is_compressed) return reader;
     return std::bind_front(&S2Stream::read,
-                           S2Stream{ByteWindow{reader, size_bytes}, parts_[index].size_bytes});
+                           S2Stream{ByteWindow{reader, size_bytes}, decoded_bytes});
   }
 
   std::shared_ptr<const Version> stored_;
