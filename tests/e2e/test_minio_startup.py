@@ -148,17 +148,36 @@ class MinioStartup(DeclaredServerTest):
         self.expect_log("MINIO_KMS_SECRET_KEY: must be NAME:KEY")
         self.expect_not_logged("hunter22")
 
+    def test_a_fixture_starts_beside_other_files_and_used_ports(self):
+        (self.base / "volume").mkdir()
+        (self.base / "volume/.lock").write_text("1234")
+        self.enterContext(socket.create_server(("127.0.0.1", self.port - 1200)))
+        udp = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        udp.bind(("127.0.0.1", self.port - 1300))
+        server = self.serve(MINIO_KEY)
+        self.expect_log("They are not served")
+        s3_client(self.address).create_bucket(Bucket="kept")
+        kill(server)
+        self.serve(MINIO_KEY)
+        self.assertEqual(self.buckets(), ["kept"])
+        self.assertTrue(self.has_profile())
+        names = [path.name for path in (self.base / "volume").iterdir()]
+        self.assertCountEqual(names, [".lock", ".predastore"])
+
     def test_unusable_setups_are_rejected_before_any_write(self):
-        for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs"):
+        for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs",
+                     "node/data/meta", "parent/disk1/.minio.sys"):
             (self.base / path).mkdir(parents=True)
         (self.base / "filled/uploads/photo.png").touch()
         (self.base / "certs/public.crt").touch()
         before = sorted(self.base.rglob("*"))
         for words, variables, message in (
                 (["plain"], ROOT_KEY, 'such as "uploads"'),
-                (["filled"], MINIO_KEY, 'such as "uploads"'),
+                (["filled"], ROOT_KEY, 'such as "uploads"'),
                 (["plain", "filled"], MINIO_KEY, "filled has other files"),
-                (["upper"], MINIO_KEY, 'such as "Uploads"'),
+                (["upper", "new"], MINIO_KEY, 'such as "Uploads"'),
+                (["node"], MINIO_KEY, 'such as "data"'),
+                (["parent"], MINIO_KEY, 'such as "disk1"'),
                 (["own"], MINIO_KEY, 'such as "keyring"'),
                 (["-S", "certs"], MINIO_KEY, "certs/private.key"),
                 ([], IMAGE | {"MINIO_CONFIG_ENV_FILE": "config.env"}, "no root key is set"),

@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+"""`predastore run` isolates its command, reports failures, and removes only its own files."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
+
+import disks
+import harness
+from declared_server import ACCESS_KEY, ROOT_KEY, fetch, kill, s3_client
+from harness import BINARY, MIB
+from temporary_server import TemporaryServerTest, store_of
+
+UPLOAD = (
+    'curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY"'
+    ' -H "x-amz-content-sha256: UNSIGNED-PAYLOAD" -T /bin/bash "$AWS_ENDPOINT_URL/one/k"'
+)
+
+
+def retrying_client(store):
+    """A failover causes temporary errors."""
+    session = boto3.Session(store.access_key, store.secret_key, region_name=store.region)
+    config = Config(retries={"max_attempts": 10}, proxies={})
+    return session.client("s3", endpoint_url=store.endpoint, config=config)
+
+
+class Run(TemporaryServerTest):
+    def test_the_command_gets_its_words_and_only_this_server(self):
+        names = "AWS_PROFILE AWS_SESSION_TOKEN AWS_ENDPOINT_URL_STS AWS_SECRET_ACCESS_KEY"
+        names += " PREDASTORE_CONFIG PREDASTORE_DIR PREDASTORE_DEMO_DIR PREDASTORE_OPERATOR"
+        (self.base / "apply.toml").write_text("[buckets.applied]\n")
+        script = 'env; printf "<%s>" "$@"; "$PROGRAM" bucket ls'
+        done = self.run_command(
+            *("--bucket", "given", "--", "sh", "-c", script, "sh", "[a,b]", "--", "", "--help"),
+            **dict.fromkeys(names.split(), "inherited"),
+            PREDASTORE_APPLY="apply.toml",
+            PREDASTORE_BUCKETS="declared",
+            PREDASTORE_KEYRING=self.base / "keyring",
+            PREDASTORE_LISTEN="127.0.0.1:1",
+        )
+        self.assertNotIn("inherited", done.stdout)
+        self.assertRegex(done.stdout, r"AWS_ENDPOINT_URL_S3=http://127\.0\.0\.1:\d{4,}")
+        self.assertRegex(done.stdout, r"(?s)<\[a,b\]><--><><--help>.*applied.*declared.*given")
+        self.assertEqual(done.stderr, "")
+        self.assertFalse((self.base / "keyring").exists())
+        self.assert_nothing_remains()
+
+    def test_failures_set_the_exit_code(self):
+        script = 'curl -s "$AWS_ENDPOINT_URL/one/private"; exit 7'
+        done = self.run_command("--bucket=one", "--", "sh", "-c", script, code=7)
+        self.assertRegex(done.stderr, '"key":"private".*AccessDenied')
+        self.assertIn("cannot run missing", self.run_command("--", "missing", code=127).stderr)
+        script = 'kill -9 "$(cat "$PREDASTORE_DIR/server.pid")"'
+        self.assertIn("signal 9", self.run_command("--", "sh", "-c", script, code=1).stderr)
+        self.assertIn("cannot join", self.run_command(code=2, PREDASTORE_PEERS="localhost").stderr)
+        self.assertIn("bucket name", self.run_command("--bucket=A", code=2).stderr)
+        self.assert_nothing_remains()
+
+    def test_a_signal_reaches_the_command_and_leaves_nothing(self):
+        process, _ = self.start("--", "sh", "-c", "echo {}; exec sleep 600")
+        process.terminate()
+        self.finish(process, 128 + signal.SIGTERM)
+        self.assert_nothing_remains()
+
+    def test_only_abandoned_directories_are_removed(self):
+        process, variables = self.start()
+        abandoned = pathlib.Path(variables["PREDASTORE_DEMO_DIR"])
+        kill(process)
+        self.wait_for("the server ends", lambda: not self.processes())
+        self.assertEqual(self.execute(["flock", abandoned, "true"], {}).returncode, 0)
+        node = abandoned / "n1"
+        for words in ([abandoned], [node], ["--config", node / "predastore.toml"]):
+            done = self.execute([BINARY, "server", *words], {})
+            self.assertIn("belongs to `predastore run`", done.stderr)
+        copy, plain, link, other = kept = [self.tmp / f"predastore-run-{n}" for n in range(4)]
+        shutil.copytree(abandoned, copy)
+        for directory in (plain, other, self.base / "target"):
+            directory.mkdir(0o700)
+        link.symlink_to(self.base / "target")
+        for directory in (link, other):
+            (directory / "predastore.temporary").write_text(str(directory))
+        os.chown(other, 65534, 65534)
+        (abandoned / "link").symlink_to(copy)
+
+        process, variables = self.start("--bucket=one")
+        self.run_command("--", "true")
+        self.assertTrue(os.path.exists(variables["PREDASTORE_DIR"]))
+        self.finish(process)
+        self.assertCountEqual(self.tmp.iterdir(), kept)
+        self.assertTrue((copy / "n1").exists() and (link / "predastore.temporary").exists())
+
+    def test_an_unusable_temporary_directory_gives_one_line(self):
+        disks.enter_mount_namespace()
+        for options, problem in (("ro", "Read-only"), ("size=64m", "server needs 128")):
+            disks.mount_tmpfs(self.tmp, options)
+            self.addCleanup(disks.unmount, self.tmp)
+            self.assertRegex(self.run_command(code=1).stderr, rf"^.*{problem}.*Set TMPDIR.*\n$")
+        self.assertIn("too small", self.execute([BINARY, "server", self.tmp / "s3"], {}).stderr)
+        self.assert_nothing_remains()
+
+    def test_nothing_is_synced_or_executed_in_the_directory(self):
+        disks.enter_mount_namespace()
+        disks.mount_tmpfs(self.tmp, "size=130m,noexec")
+        self.addCleanup(disks.unmount, self.tmp)
+        calls = "fsync,fdatasync,syncfs,sync,pwritev2"
+        strace = ["strace", "-f", "--seccomp-bpf", "-s0", "-o", "calls", "-e", calls]
+        command = [BINARY, "run", "--bucket=one", "--", "sh", "-c", UPLOAD]
+        done = self.execute([*strace, *command], self.variables)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        trace = (self.base / "calls").read_text()
+        self.assertRegex(trace, r"pwritev2\(\d")
+        self.assertEqual(re.findall(r"sync\w*\(.*|pwritev2\(\d.*DSYNC", trace), [])
+
+    def test_any_region_is_accepted_and_other_rules_are_those_of_aws(self):
+        address = f"127.0.0.1:{harness.free_s3_port(1)}"
+        _, variables = self.start("--new-buckets=open", "--listen", address, **ROOT_KEY)
+        self.assertEqual(variables["AWS_ACCESS_KEY_ID"], ACCESS_KEY)
+        s3 = s3_client(address, region="eu-west-3")
+        s3.create_bucket(Bucket="one", CreateBucketConfiguration={"LocationConstraint": "x-1"})
+        s3.put_object(Bucket="one", Key="k", ServerSideEncryption="AES256")
+        with self.assertRaisesRegex(ClientError, "SignatureDoesNotMatch"):
+            s3_client(address, secret="wrong-secret", region="eu-west-3").list_buckets()
+        for _ in range(2):
+            s3.create_bucket(Bucket="open", ACL="public-read")
+        with self.assertRaisesRegex(ClientError, "BucketAlreadyOwnedByYou"):
+            s3.create_bucket(Bucket="one", ACL="public-read")
+        self.assertEqual([fetch(address, path)[0] for path in ("/open", "/one")], [200, 403])
+        for more in ({}, {"MFADelete": "Disabled"}):
+            wanted = {"Status": "Enabled"} | more
+            s3.put_bucket_versioning(Bucket="one", VersioningConfiguration=wanted)
+            found = s3.get_bucket_versioning(Bucket="one")
+            self.assertEqual(found.get("MFADelete"), more.get("MFADelete"))
+
+    def test_a_node_of_a_cluster_stops_and_starts(self):
+        process, variables = self.start("--nodes=3", "--bucket=one", "--bucket=deleted")
+        first, second = (retrying_client(store_of(variables, node)) for node in (1, 2))
+        address = second.meta.endpoint_url.removeprefix("http://")
+        body = os.urandom(MIB)
+
+        def demo(*words, code=0):
+            done = self.execute([BINARY, "demo", *words], variables)
+            self.assertEqual(done.returncode, code, done.stderr)
+
+        second.put_object(Bucket="one", Key="before", Body=body)
+        first.delete_bucket(Bucket="deleted")
+        demo("kill", "2")
+        self.assertIsNone(fetch(address, "/")[0])
+        first.put_object(Bucket="one", Key="during", Body=body)
+        demo("start", "2")
+        for key in ("before", "during"):
+            self.assertTrue(second.get_object(Bucket="one", Key=key)["Body"].read() == body)
+        self.assertEqual([each["Name"] for each in second.list_buckets()["Buckets"]], ["one"])
+        demo("add", code=2)
+        demo("pause", "3")
+        self.finish(process)
+        self.assert_nothing_remains()
+
+    def test_a_permanent_server_can_choose_its_port_too(self):
+        self.spawn([BINARY, "server", "s3", "--listen", "127.0.0.1:0"], ROOT_KEY)
+        pattern = r"S3: http://(\S+)\n"
+        address = harness.wait_for("the address", lambda: re.search(pattern, self.read_log()))[1]
+        self.wait_for("healthy", lambda: fetch(address, "/-/health")[0] == 200)
+        self.assertNotEqual(address, "127.0.0.1:9000")
+        with self.assertRaisesRegex(ClientError, "InvalidLocationConstraint"):
+            s3_client(address).create_bucket(
+                Bucket="one", CreateBucketConfiguration={"LocationConstraint": "x-1"}
+            )
+
+
+if __name__ == "__main__":
+    harness.main()
