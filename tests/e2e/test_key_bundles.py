@@ -11,7 +11,7 @@ import unittest
 import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
-from keyrings import confirm_secret, keys_in
+from keyrings import confirm_secret, keys_in, outcome
 from lost_metadata import wait_for_recovery_point
 from test_sealed_secrets import files_with
 
@@ -118,6 +118,24 @@ class KeyBundles(DeclaredServerTest):
         self.wait_for_status_text("any 1 drive;")
         kill(self.server)
         self.start("abc", {})
+        self.ledger.verify(self.s3)
+
+    def test_a_running_server_survives_its_first_disk_without_the_secret(self):
+        def uploads():
+            self.assertIsNone(self.server.poll(), self.read_log())
+            return outcome(self.s3.put_object, Bucket="files", Key="new", Body=b"x")[0] == 200
+
+        self.create("abc")
+        kill(self.server)
+        library, orders = self.base / "failing.so", self.base / "orders"
+        source = harness.ROOT / "tests/e2e/failing_drive.c"
+        subprocess.run(["cc", "-shared", "-fPIC", source, "-o", library, "-ldl"], check=True)
+        self.start("abc", {"LD_PRELOAD": library, "FAILING_DRIVES": orders})
+        self.confirm()
+        self.wait_encrypted()
+        self.wait_for_status_text("any 1 drive;")
+        orders.write_text(f"eio {self.base}/a\n")
+        self.wait_for("the failover", lambda: uploads() and "starts from" in self.read_log())
         self.ledger.verify(self.s3)
 
     def test_plaintext_stays_until_the_drive_has_the_wrapped_key(self):

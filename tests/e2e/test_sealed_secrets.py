@@ -12,6 +12,7 @@ import test_golden_machine
 import test_peers
 from declared_server import SECRET_KEY, kill
 from iam_clients import outcome
+from keyrings import confirm_secret
 from lost_metadata import wait_for_recovery_point
 from one_server import OneServerTest
 from test_keyring_cluster import read_sparse
@@ -39,6 +40,10 @@ def files_with(directory, *texts):
     pattern = re.compile(b"|".join(map(re.escape, forms)))
     files = [path for path in harness.find_files(directory) if path.is_file()]
     return {path.name for path in files if pattern.search(expanded(path))}
+
+
+def last_backup_ms(report):
+    return report["last"].get("made_ms", 0)
 
 
 class OneMachine(OneServerTest):
@@ -69,20 +74,24 @@ class OneMachine(OneServerTest):
         self.cli(*target, "--user", "first")
         self.cli(*target, "--user", "second", "--replace")
         schedule = ("meta", "schedule", "--endpoint", self.endpoint(), "--bucket", "data")
-        self.assertIn("kms export", self.cli(*schedule, "--key-file", "key.toml").stdout)
+        self.cli(*schedule, "--key-file", "key.toml")
         self.wait_for("a backup", lambda: self.s3.list_objects_v2(Bucket="data")["KeyCount"] > 1)
+        made_ms = self.wait_for_report("meta schedule", last_backup_ms)["last"]["made_ms"]
+        recovery = self.base / "recovery-secret"
+        confirm_secret(self.run_admin, recovery)
+        self.wait_for_report("meta schedule", lambda report: last_backup_ms(report) > made_ms)
         wait_for_recovery_point(self.expect_status)
         self.assertIn("are sealed", self.cli("meta", "backup", "backup").stdout)
         self.cli("debug", "bundle", "--out", "bundle.tar", "--log-file", "server.log")
         self.stop()
         self.assertIn("backup", files_with(self.base, self.key["AccessKeyId"]))
-        found = files_with(self.base, SECRET_KEY, secret, PASSWORD)
-        self.assertEqual(found, {"password", "key.toml"})
+        found = files_with(self.base, SECRET_KEY, secret, PASSWORD, recovery.read_text().strip())
+        self.assertEqual(found, {"password", "key.toml", recovery.name})
 
     def test_an_export_restores_the_keys_of_a_backup_from_before_a_rotation(self):
         self.start_with_object()
         self.wait_for_report("kms key ls", lambda report: report["keys"])
-        self.assertIn("kms export", self.cli("meta", "backup", "backup").stdout)
+        self.assertIn("recovery secret", self.cli("meta", "backup", "backup").stdout)
         self.cli("kms", "rotate")
         self.cli("kms", "export", "export")
         self.assertEqual((self.base / "export").read_text().count("predastore/sealing"), 2)

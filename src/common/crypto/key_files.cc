@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 #include <semaphore>
+#include <set>
 
 #include "base/text.h"
 #include "crypto/sealed.h"
@@ -28,6 +29,7 @@ constexpr std::chrono::seconds kShareReadTimeout{20};  // a disk may have to spi
 struct SuppliedSecrets {
   std::mutex mutex;
   std::vector<RecoveryKey> keys;
+  std::set<std::string> drive_key_ids;
 };
 
 SuppliedSecrets& supplied_secrets() {
@@ -134,7 +136,18 @@ DriveKeyFile load_drive_key(const std::string& directory) {
   DriveKeyFile file = decode_drive_key(text ? *text : "");
   for (const Secret& key : open_drive_key(file, process_recovery_keys()))
     process_bundle_keys().add(key);
+  const std::lock_guard lock(supplied_secrets().mutex);
+  supplied_secrets().drive_key_ids.insert(file.all_ids.begin(), file.all_ids.end());
   return file;
+}
+
+Secret process_drive_keys() {
+  const std::lock_guard lock(supplied_secrets().mutex);
+  std::string keys;
+  for (const std::string& id : supplied_secrets().drive_key_ids) {
+    if (const auto key = process_bundle_keys().find(id)) keys += key->reveal();
+  }
+  return Secret{std::move(keys)};
 }
 
 bool needs_recovery_secret(const std::string& directory) {

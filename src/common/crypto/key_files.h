@@ -17,6 +17,7 @@ BundleKeys& process_bundle_keys();
 // The secrets that the operator has supplied. They open the drive keys that are loaded afterwards.
 void add_recovery_key(const RecoveryKey& key);
 std::vector<RecoveryKey> process_recovery_keys();
+Secret process_drive_keys();  // of the files that were loaded, concatenated
 
 // These block, and add the keys that they can open to those of the process.
 DriveKeyFile load_drive_key(const std::string& directory);  // empty if it is missing or damaged

@@ -28,6 +28,7 @@
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "console/backend.h"
+#include "drives/self_restart.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/memory_limit.h"
@@ -211,6 +212,7 @@ class Process final : public Platform {
   void exit_process(ExitCause cause, const std::string& reason) override {
     telemetry::log_error(exit_message(cause), {{"reason", reason}});
     telemetry::flush_log();
+    if (cause == ExitCause::failover) drives::restart_with_drive_keys(config_);
     ::_exit(cause == ExitCause::rejected ? permanent_failure_exit_code() : 1);
   }
 
