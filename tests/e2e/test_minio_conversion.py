@@ -209,6 +209,10 @@ class Conversion(ConversionTest):
         part.write_bytes(bytes(part.stat().st_size))
         planned = self.advice()
         on = {"PREDASTORE_MINIO_ACCEPT_LOSSES": "on"}
+        if "user.predastore.shown_losses" in os.listxattr(self.drives[0]):
+            (self.drives[0] / "data/unseen").symlink_to("a")
+            self.assertIn("unseen", self.command("server", code=1, **on))
+            (self.drives[0] / "data/unseen").unlink()
         later = self.advice(**on)
         self.assertNotEqual(later, planned)
         self.assertEqual(self.advice(**on), later)  # a restart is no consent

@@ -68,6 +68,22 @@ std::string find_shortage(const std::vector<std::string>& volumes,
   return {};
 }
 
+// Samples a directory of MinIO. Empty if deleting its part files should free space.
+std::string find_undeletable(const std::filesystem::path& directory) {
+  constexpr int kSampledEntries = 200;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator entry{directory, error};
+  for (int i = 0; !error && entry != end(entry) && i < kSampledEntries;
+       ++i, entry.increment(error)) {
+    const std::filesystem::path& path = entry->path();
+    if (path.filename() != "part.1" || !entry->is_regular_file(error)) continue;
+    if (::access(path.parent_path().c_str(), W_OK) != 0)
+      return "this user cannot delete " + path.string();
+    if (entry->hard_link_count(error) > 1) return path.string() + " has other hard links";
+  }
+  return {};
+}
+
 }  // namespace
 
 std::uint64_t drive_headroom_bytes(std::uint64_t stored_bytes) {
@@ -84,13 +100,14 @@ Result<void> check_movable(const std::vector<std::string>& volumes,
     return rejected("the objects are plain files, which other programs may use");
   if (plan.omitted_versions() > 0)
     return rejected("MinIO could no longer serve the objects that the conversion omits");
-  std::vector<std::string> names = plan.buckets;
-  names.emplace_back(features::kMinioSystemDirectory);
+  if (!plan.has_identities) return rejected("MinIO could no longer export its users");
   for (const std::filesystem::path volume : volumes) {
-    for (const std::string& name : names) {
-      const std::string path = volume / name;
-      if (::access(path.c_str(), F_OK) == 0 && ::access(path.c_str(), W_OK) != 0)
-        return rejected("this user cannot write to " + path);
+    const std::string system = volume / features::kMinioSystemDirectory;
+    if (::access(system.c_str(), F_OK) == 0 && ::access(system.c_str(), W_OK) != 0)
+      return rejected("this user cannot write to " + system);
+    for (const std::string& bucket : plan.buckets) {
+      if (const std::string reason = find_undeletable(volume / bucket); !reason.empty())
+        return rejected(reason);
     }
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/xattr.h>
 
 #include <algorithm>
 #include <atomic>
@@ -123,6 +124,23 @@ struct LossList {
   }
 };
 
+// A rejected first start creates no file. Where the file system supports it, an attribute of each
+// volume records the list that it has shown, so that `on` accepts no other.
+constexpr const char* kShownLossesAttribute = "user.predastore.shown_losses";
+
+void remember_shown_losses(const std::vector<std::string>& volumes, const std::string& consent) {
+  for (const std::string& volume : volumes)
+    (void)::setxattr(volume.c_str(), kShownLossesAttribute, consent.data(), consent.size(), 0);
+}
+
+bool has_shown_other_losses(const std::vector<std::string>& volumes, const std::string& consent) {
+  return std::ranges::any_of(volumes, [&consent](const std::string& volume) {
+    std::string shown = consent;
+    (void)::getxattr(volume.c_str(), kShownLossesAttribute, shown.data(), shown.size());
+    return shown != consent;
+  });
+}
+
 Result<void> check_conversion_method(const std::vector<std::string>& volumes,
                                      const importer::DirectoryPlan& plan, bool is_move) {
   if (const Result<void> movable = check_movable(volumes, plan); is_move && !movable)
@@ -238,7 +256,9 @@ class MinioConversion final : private importer::MoveTarget {
     const std::string consent = list->consent();
     if (std::ranges::count(record_.accepted, consent) > 0) co_return Result<void>{};
     const std::string& given = startup_.minio.accepted_losses;
-    const bool is_shown = record_.accepted.empty() || record_.shown == consent;
+    const bool is_shown =
+        record_.shown == consent ||
+        (record_.accepted.empty() && !has_shown_other_losses(source_.paths, consent));
     if (list->is_empty() || given == consent || (given == "on" && is_shown)) {
       list->log_acceptance();
       record_.has_losses = record_.has_losses || !list->is_empty();
@@ -308,6 +328,8 @@ class MinioConversion final : private importer::MoveTarget {
         const auto check = [this] { return check_conversion_method(source_.paths, plan_, true); };
         PREDA_CO_CHECK(co_await run_blocking(env_.blocking, check));
       }
+      PREDA_CO_TRY(const std::string fingerprint, co_await load_fingerprint());
+      if (fingerprint != record_.fingerprint) co_return source_changed();
       record_.is_move = true;
       PREDA_CO_CHECK(co_await save());
     }
@@ -327,6 +349,12 @@ class MinioConversion final : private importer::MoveTarget {
     });
   }
 
+  std::vector<std::string> failed_volumes() const override {
+    std::vector<std::string> failed = source_.paths;
+    std::erase_if(failed, [this](const std::string& volume) { return !has_failed_drive(volume); });
+    return failed;
+  }
+
   Task<std::uint64_t> measure_window() override {
     for (std::size_t i = 0; i < node_.drives().drives().size(); ++i) {
       if (node_.drives().drives()[i].state == shard::DriveState::failed) continue;
@@ -336,8 +364,7 @@ class MinioConversion final : private importer::MoveTarget {
     co_return co_await run_blocking(env_.blocking, measure);
   }
 
-  // A write is acknowledged without the shards of slow drives. A failed drive has also lost
-  // MinIO's.
+  // A write is acknowledged without the shards of slow drives.
   Task<Result<void>> wait_for_parity() override {
     std::uint64_t pending = UINT64_MAX;
     for (Instant until = kNever; env_.clock.now() < until;) {
@@ -468,7 +495,11 @@ Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> vol
   const Result<void> fits = co_await run_blocking(env.blocking, check);
   const LossList list{plan->omitted, plan->losses};
   const std::string& given = startup->minio.accepted_losses;
-  if (list.is_empty() || given == "on" || given == list.consent()) co_return fits;
+  const std::string consent = list.consent();
+  if (list.is_empty() || given == consent ||
+      (given == "on" && !has_shown_other_losses(volumes, consent)))
+    co_return fits;
+  if (given != "on" && fits) remember_shown_losses(volumes, consent);
   Error error = list.rejection(
       "MinIO's files are unchanged. Correct these with MinIO's image, or copy from a running MinIO "
       "with `predastore import`");

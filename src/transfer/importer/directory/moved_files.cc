@@ -64,18 +64,19 @@ bool PartFiles::exist_in(const std::string& directory) const {
   });
 }
 
-Result<void> PartFiles::remove_from(const std::string& directory) const {
-  Result<void> removed;
+Result<void> PartFiles::remove_from(const std::string& directory,
+                                    const std::vector<std::string>& spared_drives) const {
   for (const ReadOnlyTree& drive : drives_) {
+    if (std::ranges::count(spared_drives, drive.root()) > 0) continue;
     const auto opened = drive.open_directory(directory);
     if (!opened) continue;
     for (const std::string& name : list_part_files(drive, directory)) {
       if (::unlinkat(opened->descriptor->get(), name.c_str(), 0) == 0) continue;
       const int number = errno;
-      removed = error_of(number, fmt::format("{}/{}/{}", drive.root(), directory, name));
+      return error_of(number, fmt::format("cannot delete {}/{}/{}", drive.root(), directory, name));
     }
   }
-  return removed;
+  return {};
 }
 
 }  // namespace predastore::importer

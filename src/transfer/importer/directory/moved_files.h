@@ -21,8 +21,9 @@ class PartFiles {
   static std::string directory_of(const std::string& bucket, const std::string& key,
                                   const std::string& data_directory);
   bool exist_in(const std::string& directory) const;
-  // Continues after a failure. Not durable: a move removes the files that return.
-  Result<void> remove_from(const std::string& directory) const;
+  // Not durable: a move removes the files that return.
+  Result<void> remove_from(const std::string& directory,
+                           const std::vector<std::string>& spared_drives) const;
 
  private:
   std::vector<ReadOnlyTree> drives_;

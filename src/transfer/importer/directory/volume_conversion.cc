@@ -9,7 +9,6 @@
 #include "copy/source/source_lease.h"
 #include "importer/control/import_start.h"
 #include "importer/directory/directory_plan.h"
-#include "telemetry/log.h"
 
 namespace predastore::importer {
 namespace {
@@ -253,14 +252,14 @@ Task<Result<void>> VolumeConversion::convert_batch(Bucket* bucket, std::vector<I
     PREDA_ASSERT(item.parts->unverified > 0);
     if (--item.parts->unverified == 0) verified.push_back(item.parts->directory);
   }
-  const auto remove = [this, &verified] {
+  const std::vector<std::string> spared = options_.move->failed_volumes();
+  const auto remove = [&]() -> Result<void> {
     for (const std::string& directory : verified) {
-      if (const Result<void> removed = files_->remove_from(directory); !removed)
-        telemetry::log_warn("failed to delete a moved file", {{"error", removed.error().detail}});
+      PREDA_CHECK(files_->remove_from(directory, spared));
     }
+    return {};
   };
-  co_await run_blocking(context_.directories->threads(), remove);
-  co_return Result<void>{};
+  co_return co_await run_blocking(context_.directories->threads(), remove);
 }
 
 // Runs the items with this action. One that fails is omitted, and keeps its files.

@@ -17,8 +17,10 @@ class MoveTarget {
   virtual ~MoveTarget() = default;
   // The size of the versions that may exist twice from now on.
   virtual Task<std::uint64_t> measure_window() = 0;
-  // Returns when all committed data has its shards on all working drives.
+  // Returns when all committed data has its shards, or a drive has failed.
   virtual Task<Result<void>> wait_for_parity() = 0;
+  // They store no copies, and so keep MinIO's files.
+  virtual std::vector<std::string> failed_volumes() const = 0;
 };
 
 // Copies or moves the buckets of a stopped MinIO with the import's workers. Unlike the import job,
