@@ -80,8 +80,7 @@ int user_remove(const AccessArguments& given, bool disables_derived) {
                                     : revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
   if (code == kExitOk && user.body.person)
     fmt::print(stderr,
-               "warning: this person can sign in again, and then gets a new user. Remove their "
-               "groups at the provider. Only `predastore user disable` blocks a sign-in here\n");
+               "warning: this person can sign in again, unless you remove their groups at the provider. Another person can also take the name, and with it what policies grant to that name. `predastore user disable` would have prevented both\n");
   return code;
 }
 

@@ -28,8 +28,11 @@ Result<void> check_sign_on_level(const AccessState& state) {
 
 // Each request to the provider checks its URL exactly.
 Result<void> check_sign_on(const std::string& url, const pb::SignOn& settings) {
-  if (!is_from_minio(settings) && !url.starts_with("https://") && !url.starts_with("http://127.") &&
-      !url.starts_with("http://localhost"))
+  const auto is_on = [&url](const std::string& host) {
+    return url == host || url.starts_with(host + ":") || url.starts_with(host + "/");
+  };
+  if (!is_from_minio(settings) && !url.starts_with("https://") && !is_on("http://127.0.0.1") &&
+      !is_on("http://localhost") && !is_on("http://[::1]"))
     return make_error(ErrorCode::InvalidArgument,
                       "invalid provider URL: use the issuer, such as https://login.example.com");
   if (settings.client_id().empty() || settings.claim().empty() || settings.display_name().empty())
@@ -179,7 +182,7 @@ class PersonSignIn {
       return denied_sign_in(std::move(reason));
     // MinIO's admin API also addresses users by the ids of their keys.
     if (get_entity(state_, Entity::USER, user.account(), user.name()) ||
-        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root")
+        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root" || user.name().starts_with("key-PS"))
       return denied_sign_in("the name " + user.name() +
                             " belongs to another user. Change your name at the provider, or ask an "
                             "administrator to rename or remove that user");
@@ -242,13 +245,20 @@ Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::S
   PREDA_CHECK(check_sign_on_level(state));
   PREDA_CHECK(check_sign_on(url, settings));
   Entity provider = new_entity(Entity::PROVIDER, state.first_account().id, url);
-  const auto stored = get_entity(state, Entity::PROVIDER, provider.account(), provider.name());
+  const std::string name = provider.name();
+  auto stored = get_entity(state, Entity::PROVIDER, provider.account(), name);
+  // Correcting the final slash must not separate people from their users.
+  if (!stored)
+    stored = get_entity(state, Entity::PROVIDER, provider.account(), name.ends_with('/') ? name.substr(0, name.size() - 1) : name + "/");
   if (stored) provider = (*stored)->entity();
-  // The scheme or the case differs. Roles can use a provider only if it has client ids.
-  if (provider.url() != url && !provider.client_ids().empty())
+  // Roles can use a provider only if it has client ids.
+  if (provider.url() != url && !provider.client_ids().empty() && !is_from_minio(settings))
     return make_error(ErrorCode::Conflict,
                       "the provider is registered as " + provider.url() + ". Use that URL");
+  if (provider.client_ids().empty()) {
   provider.set_url(url);
+  provider.set_name(name);
+}
   const bool keeps_people = provider.has_sign_on() && grants_alike(provider.sign_on(), settings);
   settings.set_epoch(keeps_people ? provider.sign_on().epoch()
                                   : transaction.generator().next_u64() | 1U);
