@@ -3,7 +3,6 @@
 A form is saved for one bucket, and its command runs in a shell for a twin. S3 must then return the
 same setting for both.
 """
-import email.utils
 import json
 import shlex
 import subprocess
@@ -145,51 +144,6 @@ class Buckets(StorageTest):
         expect(field(page.get_by_role("dialog"), bucket)).to_be_checked()
         expect(field(page.get_by_role("dialog"), other)).not_to_be_checked()
 
-    def test_the_confirmation_counts_a_version_whose_successor_may_have_been_deleted(self) -> None:
-        bucket = self.bucket("replaced")
-        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
-        for body in (b"old", b"current"):
-            self.put(bucket, {"key": body})
-        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
-
-        def backdate_oldest_version(route):
-            response = route.fetch()
-            before, tag, after = response.text().rpartition("<LastModified>")
-            route.fulfill(response=response, body=f"{before}{tag}2020{after[4:]}")
-        page.route(lambda url: "versions" in url, backdate_oldest_version)
-        dialog = page.get_by_role("dialog")
-        button(page, "Add rule").click()
-        field(dialog, "Rule name").fill("old")
-        field(dialog, "Delete noncurrent versions after (days)").fill("30")
-        button(dialog, "Save rule").click()
-        expect(dialog).to_contain_text("Due now: 0 noncurrent versions, and up to 1 other (3 B).")
-        review(page, "lifecycle-uncertain")
-
-    def test_a_rule_that_deletes_objects_counts_them_and_needs_a_confirmation(self) -> None:
-        bucket = self.bucket("expiring")
-        self.put(bucket, {"logs/a": b"12", "logs/b": b"3", "other": b"4"})
-        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
-        # The page reads the server's time from the response to HeadBucket.
-        in_three_days = email.utils.formatdate(time.time() + 3 * 86400, usegmt=True)
-        page.route(f"**/s3?bucket={bucket}",
-                   lambda head: head.fulfill(headers={"Date": in_three_days}))
-        dialog = page.get_by_role("dialog")
-        button(page, "Add rule").click()
-        field(dialog, "Rule name").fill("logs")
-        field(dialog, "Prefix").fill("logs/")
-        for days, due in ("4", "0 objects"), ("1", "2 objects (3 B)"):
-            field(dialog, "Delete objects after (days)").fill(days)
-            button(dialog, "Save rule").click()
-            expect(dialog).to_contain_text(f"Due now: {due}.")
-            expect(dialog).to_contain_text("deletes objects permanently")
-            review(page, "lifecycle-confirm")
-            button(dialog, "Back").click()
-        self.assertEqual(outcome(self.s3.get_bucket_lifecycle_configuration, Bucket=bucket),
-                         "404 NoSuchLifecycleConfiguration")
-        button(dialog, "Save rule").click()
-        confirm(page, "Save and delete")
-        expect(page.get_by_role("cell", name="Delete objects after 1 day")).to_be_visible()
-
     def test_quota_scheme_versioning_and_object_lock(self):
         bucket = self.twins("storage")
         page = self.open(f"buckets/{bucket}/settings")
@@ -247,8 +201,9 @@ class Buckets(StorageTest):
              "Expiration": {"ExpiredObjectDeleteMarker": True}},
             {"ID": "large", "Status": "Enabled", "Expiration": {"Date": "2099-01-01T00:00:00Z"},
              "Filter": {"And": {"Prefix": "tmp/", "ObjectSizeGreaterThan": 1000}}}]
-        self.s3.put_bucket_lifecycle_configuration(
-            Bucket=bucket, LifecycleConfiguration={"Rules": rules})
+        for name in bucket, "lifecycle-cli":
+            self.s3.put_bucket_lifecycle_configuration(
+                Bucket=name, LifecycleConfiguration={"Rules": rules})
         rules = self.s3.get_bucket_lifecycle_configuration(Bucket=bucket)["Rules"]
 
         page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
@@ -397,6 +352,53 @@ class Buckets(StorageTest):
         expect(page.locator("tbody tr").last.locator(".number")).to_have_text(
             [f"{count:,}", "2.4 MiB" if SOAK else "25 KiB"])
         review(page, "buckets")
+
+
+class ShortDays(StorageTest):
+    cluster_options = {"nodes": 1, "rs": "1+0"}
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.cluster.query("lifecycle", "test-day", 1)
+
+    def test_the_confirmation_counts_noncurrent_versions(self) -> None:
+        bucket = self.bucket("replaced")
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        for body in (b"old", b"current"):
+            self.put(bucket, {"key": body})
+        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
+        time.sleep(2)  # more than a day
+        dialog = page.get_by_role("dialog")
+        button(page, "Add rule").click()
+        field(dialog, "Rule name").fill("old")
+        field(dialog, "Delete noncurrent versions after (days)").fill("1")
+        button(dialog, "Save rule").click()
+        expect(dialog).to_contain_text("Due now: 1 noncurrent version (3 B).")
+        review(page, "lifecycle-noncurrent")
+
+    def test_a_rule_that_deletes_objects_counts_them_and_needs_a_confirmation(self) -> None:
+        bucket = self.bucket("expiring")
+        self.put(bucket, {"logs/a": b"12", "logs/b": b"3", "other": b"4"})
+        page = self.open(f"buckets/{bucket}/settings?tab=lifecycle")
+        time.sleep(2)  # more than a day
+        dialog = page.get_by_role("dialog")
+        button(page, "Add rule").click()
+        field(dialog, "Rule name").fill("logs")
+        field(dialog, "Prefix").fill("logs/")
+        for days, due in ("4000", "0 objects"), ("1", "2 objects (3 B)"):
+            field(dialog, "Delete objects after (days)").fill(days)
+            button(dialog, "Save rule").click()
+            expect(dialog).to_contain_text(f"Due now: {due}.")
+            expect(dialog).to_contain_text("The rule matches 2 objects.")
+            expect(dialog).to_contain_text("deletes objects permanently")
+            review(page, "lifecycle-confirm")
+            button(dialog, "Back").click()
+        self.assertEqual(outcome(self.s3.get_bucket_lifecycle_configuration, Bucket=bucket),
+                         "404 NoSuchLifecycleConfiguration")
+        button(dialog, "Save rule").click()
+        confirm(page, "Save and delete")
+        expect(page.get_by_role("cell", name="Delete objects after 1 day")).to_be_visible()
 
 
 if __name__ == "__main__":

@@ -200,7 +200,7 @@ class Protection(StorageTest):
         unlimited = self.command("key", "create")["access_key_id"]
         go(page, "policies")
         policy = rows(page, "Policies").filter(has_text="AmazonS3FullAccess")
-        expect(policy).to_contain_text("1+ 1 for limited keys")
+        expect(policy.get_by_role("cell", name="1", exact=True)).to_be_visible()
         review(page, "policies-limited")
         go(page, "users")
         for name in (lookalike, f"key-{unlimited}"):

@@ -111,7 +111,7 @@ class HttpsAndSingleSignOn(harness.ClusterTest):
             "settings": (
                 f'[console]\noidc_issuer = "{cls.provider.issuer}"\noidc_client_id = "console"\n'
                 f'oidc_client_secret_file = "{secret}"\n'
-                'oidc_name = "Example"\noidc_scopes = "openid"\n'
+                'oidc_name = "Example"\noidc_scopes = "openid groups"\n'
             ),
         }
         super().setUpClass()

@@ -89,7 +89,15 @@ class SignIn(ConsoleTest):
             oidc_client_id = "console"
             oidc_client_secret_file = "oidc_secret"
             oidc_name = "Example SSO"
+            oidc_scopes = "openid groups"
             """, SSL_CERT_FILE=self.provider.certificate)
+        secret, check = self.cluster.dir / "oidc_secret", ("config", "check", self.cluster.config())
+        secret.chmod(0o644)
+        done = self.cluster.run(*check)
+        self.assertIn("oidc_secret is accessible to all users", done.stdout + done.stderr)
+        secret.unlink()
+        done = self.cluster.run(*check, check=False)
+        self.assertIn("oidc_secret: No such file", done.stdout + done.stderr)
         button(page, "Try again").click()
         type_key(page, *self.root_key())
         self.assertFalse(page.evaluate("isSecureContext"))

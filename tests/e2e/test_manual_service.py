@@ -161,30 +161,24 @@ class Service(unittest.TestCase):
         shutil.copy(provider.certificate, shell.root / "etc/provider.pem")
         shell.run("echo SSL_CERT_FILE=/etc/provider.pem > /etc/default/predastore")
         shell.values |= {"login.example.com": provider.name, "storage": "console"}
-        for step in manual.steps(SINGLE_SIGN_ON, "Sign in with OpenID Connect")[:-1]:
-            shell.run(step)
-        (section,) = manual.blocks(SINGLE_SIGN_ON, "Sign in to the console", "toml")
-        shell.run(f"echo '{section}' >> /etc/predastore/predastore.toml")
+        shell.run("systemctl restart predastore; predastore health --ready --wait 10m")
         tls = ssl.create_default_context(cafile=shell.s3_ca)
         tls.load_verify_locations(provider.certificate)
         browser = Browser(CONSOLE, tls=tls)
 
-        check = manual.blocks(SINGLE_SIGN_ON, "Sign in to the console")[1]
-        self.assertIn("oidc_secret: No such file", shell.run(check, codes=(3,)))
-        shell.run("echo mistyped > oidc_secret; install -m 644 oidc_secret /etc/predastore")
-        self.assertIn("oidc_secret is accessible to all users", shell.run(check))
+        shell.run("echo mistyped > client_secret")
         shell.follow(SINGLE_SIGN_ON, "Sign in to the console")
         self.assertIn(b"client id or secret", sign_in(browser, "ann").body)
-        shell.run("echo 's3cret +/%' > oidc_secret")
-        shell.follow(SINGLE_SIGN_ON, "Sign in to the console")
-        self.assertIn(b"no role trusts guest", sign_in(browser, "guest").body)
-        self.assertIn(b"assumed-role/staff/ann", sign_in(browser, "ann").body)
+        shell.run("echo 's3cret +/%' > client_secret")
+        shell.run(manual.steps(SINGLE_SIGN_ON, "Sign in to the console")[0])
+        self.assertIn(b"The provider sent: visitors", sign_in(browser, "guest").body)
+        self.assertIn(b":user/ann", sign_in(browser, "ann").body)
         self.assertEqual(browser.s3("GET", bucket="photos", key="object-100").status, 200)
         self.assertEqual(browser.s3("PUT", b"", bucket="photos", key="new").status, 403)
 
 
 def sign_in(browser: Browser, user: str) -> Response:
-    start = {"provider": "default", "redirect_uri": browser.url}
+    start = {"provider": "sso", "redirect_uri": browser.url}
     opener = urllib.request.build_opener(
         urllib.request.ProxyHandler({}),
         urllib.request.HTTPCookieProcessor(),

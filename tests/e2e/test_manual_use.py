@@ -89,7 +89,7 @@ class Guides(ManualTest):
         (self.directory / "token.jwt").write_text(token)
         self.reader.values["https://login.example.com"] = provider.url
         self.reader.values["login.example.com"] = provider.name
-        output = self.reader.follow(SINGLE_SIGN_ON, "Sign in with OpenID Connect")
+        output = self.reader.follow(SINGLE_SIGN_ON, "Roles for workloads")
         self.assertIn("assumed-role/staff/ann", output)
 
     def test_a_user_assumes_a_role(self) -> None:

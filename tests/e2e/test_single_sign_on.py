@@ -71,7 +71,8 @@ class Provider:
             return browser.open(url, urllib.parse.urlencode(fields).encode(), timeout=60)
 
         application = {"client_id": client_id, "redirect_uri": CALLBACK}
-        page = post(f"{self.issuer}/auth", response_type="code", scope="openid", **application)
+        page = post(f"{self.issuer}/auth", response_type="code", scope="openid groups",
+                    **application)
         page = post(page.url, prompt="login", login=user, password="any")
         callback = urllib.parse.urlsplit(post(page.url, prompt="consent").headers["Location"])
         return json.load(post(f"{self.issuer}/token", grant_type="authorization_code",
@@ -88,6 +89,7 @@ class SingleSignOn(harness.ClusterTest):
 
     @classmethod
     def setUpClass(cls):
+        os.environ["CLAIMS_IN_TOKEN"] = "1"
         with outcomes.setup("start the identity provider"):
             cls.provider = Provider(cls.addClassCleanup)
         os.environ["SSL_CERT_FILE"] = str(cls.provider.certificate)

@@ -27,7 +27,9 @@ const configuration = {
     })),
     { client_id: "console", client_secret: "s3cret +/%", redirect_uris: [process.env.CONSOLE_URL ?? "https://127.0.0.1/callback"] },
   ],
-  claims: { openid: ["sub", "groups"] },
+  // By default, the claims of a further scope are only in UserInfo. A workload needs them in its token.
+  claims: { openid: ["sub"], groups: ["groups"] },
+  conformIdTokenClaims: !process.env.CLAIMS_IN_TOKEN,
   pkce: { required: (context, client) => client.clientId === "console" },
   findAccount: (context, name) => ({
     accountId: name,

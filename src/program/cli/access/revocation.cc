@@ -80,7 +80,9 @@ int user_remove(const AccessArguments& given, bool disables_derived) {
                                     : revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
   if (code == kExitOk && user.body.person)
     fmt::print(stderr,
-               "warning: this person can sign in again, unless you remove their groups at the provider. Another person can also take the name, and with it what policies grant to that name. `predastore user disable` would have prevented both\n");
+               "warning: this person can sign in again, unless you remove their groups at the "
+               "provider. Another person can also take the name, and with it what policies grant "
+               "to that name. `predastore user disable` would have prevented both\n");
   return code;
 }
 

@@ -280,7 +280,8 @@ bool is_chain_valid(const AccessState& state, const pb::SessionToken& session,
     return key_fingerprint(key->key().secret()) == session.key_fingerprint();
   if (!session.user().empty()) {
     const Record* user = state.find_by_id(session.user());
-    if (user == nullptr || user->entity().is_disabled() || user->entity().person().provider() != session.provider() ||
+    if (user == nullptr || user->entity().is_disabled() ||
+        user->entity().person().provider() != session.provider() ||
         must_sign_in(state, user->entity(), now_ms))
       return false;
   }

@@ -182,7 +182,8 @@ class PersonSignIn {
       return denied_sign_in(std::move(reason));
     // MinIO's admin API also addresses users by the ids of their keys.
     if (get_entity(state_, Entity::USER, user.account(), user.name()) ||
-        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root" || user.name().starts_with("key-PS"))
+        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root" ||
+        user.name().starts_with("key-PS"))
       return denied_sign_in("the name " + user.name() +
                             " belongs to another user. Change your name at the provider, or ask an "
                             "administrator to rename or remove that user");
@@ -249,16 +250,17 @@ Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::S
   auto stored = get_entity(state, Entity::PROVIDER, provider.account(), name);
   // Correcting the final slash must not separate people from their users.
   if (!stored)
-    stored = get_entity(state, Entity::PROVIDER, provider.account(), name.ends_with('/') ? name.substr(0, name.size() - 1) : name + "/");
+    stored = get_entity(state, Entity::PROVIDER, provider.account(),
+                        name.ends_with('/') ? name.substr(0, name.size() - 1) : name + "/");
   if (stored) provider = (*stored)->entity();
   // Roles can use a provider only if it has client ids.
   if (provider.url() != url && !provider.client_ids().empty() && !is_from_minio(settings))
     return make_error(ErrorCode::Conflict,
                       "the provider is registered as " + provider.url() + ". Use that URL");
   if (provider.client_ids().empty()) {
-  provider.set_url(url);
-  provider.set_name(name);
-}
+    provider.set_url(url);
+    provider.set_name(name);
+  }
   const bool keeps_people = provider.has_sign_on() && grants_alike(provider.sign_on(), settings);
   settings.set_epoch(keeps_people ? provider.sign_on().epoch()
                                   : transaction.generator().next_u64() | 1U);

@@ -32,7 +32,8 @@ class SignOnTest : public AccessFixture {
   Result<void> configure(const std::string& url) {
     pb::SignOn settings = default_sign_on();
     settings.set_client_id("storage");
-    return change([&](Transaction& transaction) { return set_sign_on(transaction, url, settings); });
+    return change(
+        [&](Transaction& transaction) { return set_sign_on(transaction, url, settings); });
   }
   Result<void> map_group(const std::string& name, const char* value) {
     return change([&](Transaction& transaction) -> Result<void> {

@@ -84,8 +84,9 @@ TEST(PolicyTranslation, a_bucket_pattern_does_not_reach_objects_of_other_buckets
 }
 
 TEST(PolicyTranslation, the_name_of_a_person_is_the_name_of_the_user) {
-  EXPECT_EQ(translated_rules({minio_rule("Allow", "s3:*", "b/${jwt:preferred_username}/*")}).document,
-            translated_rules({minio_rule("Allow", "s3:*", "b/${aws:username}/*")}).document);
+  EXPECT_EQ(
+      translated_rules({minio_rule("Allow", "s3:*", "b/${jwt:preferred_username}/*")}).document,
+      translated_rules({minio_rule("Allow", "s3:*", "b/${aws:username}/*")}).document);
 }
 
 TEST(PolicyTranslation, a_deny_without_an_equivalent_is_widened_and_an_allow_is_dropped) {
