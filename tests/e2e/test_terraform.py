@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What Terraform's AWS provider (6.x) asks for a bucket, its settings and an object, in its order and in the form that its SDK sends.
-The provider itself comes from Terraform's registry, which tests do not need."""
+test_terraform_provider.py runs the provider itself."""
 import base64
 import http.client
 import re
