@@ -4,6 +4,7 @@
 import datetime
 import pathlib
 import subprocess
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -143,7 +144,9 @@ class People(PeopleTest):
         link, library = share(self.ann, "data", "a"), self.base / "clock.so"
         source = pathlib.Path(__file__).with_name("shifted_clock.c")
         subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-        signer = self.enterContext(mock.patch("botocore.auth.datetime", wraps=datetime))
+        signer = mock.Mock(wraps=datetime, timezone=datetime.timezone)
+        for module in {"botocore.auth", "botocore.crt.auth"} & sys.modules.keys():
+            self.enterContext(mock.patch(f"{module}.datetime", signer))
 
         def move_to(day: int) -> None:
             self.start(LD_PRELOAD=library, CLOCK_SHIFT_SECONDS=day * DAY)

@@ -2,7 +2,7 @@
 import { currentUser } from "../api/session";
 import { type S3Request, hasStatus, request, requestXml, s3Url } from "./request";
 import { type Tag, tagsOf } from "./settings";
-import { childrenOf, textOf, toXml } from "./xml";
+import { toXml } from "./xml";
 
 export interface ObjectId {
   bucket: string;
