@@ -145,7 +145,7 @@ Result<void> show_path(Session& session, const std::string& path) {
   PREDA_TRY(const bool is_folder, enter_folder(session, at));
   PREDA_TRY(const auto entries,
             fetch_entries(session, at, {.is_recursive = false, .is_sample = true}));
-  if (names_key && (!is_folder || entries.empty()))
+  if (names_key && entries.empty())
     return invalid(fmt::format("`{}`: Object does not exist", path));
   if (is_folder && (at.client == nullptr || !at.bucket.empty()))
     return print_status(session, {path + '/', 0, session.now_ms()}, {});
