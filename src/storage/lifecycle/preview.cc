@@ -68,6 +68,7 @@ Task<Result<RuleEffect>> preview_rule(Environment env, meta::MetaService* meta, 
   effect.is_lower_bound = effect.is_estimate;
   if (!effect.is_estimate || !rule.filter.key_prefix().empty() || objects_seen == 0)
     co_return effect;
+  if (effect.due_objects + effect.due_versions == 0) co_return effect;  // later keys may be older
   PREDA_CO_TRY(const auto uses, co_await meta->bucket_uses(0, deadline));
   const auto use = std::ranges::find(uses, bucket, &meta::BucketUse::bucket);
   if (use != uses.end() && !use->is_counting && use->objects > objects_seen)

@@ -1,5 +1,6 @@
 #include "access/identity/credentials.h"
 #include "access/rules/derived_keys.h"
+#include "access/rules/key_users.h"
 #include "access/rules/keys.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
@@ -89,6 +90,9 @@ Result<void> update_access_key(Call& call) {
 // Unlike access::delete_key, this never deletes the user.
 Result<void> delete_access_key(Call& call) {
   PREDA_TRY(const Record* record, named_key(call));
+  // A generated user stays, and must keep the limit of its last key.
+  call.transaction->accept_ineffective_denials();
+  PREDA_CHECK(access::adopt_key_policy(*call.transaction, record->key().user()));
   call.transaction->erase(*record);
   return {};
 }

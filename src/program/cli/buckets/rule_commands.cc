@@ -96,7 +96,7 @@ std::optional<api::RulePreview> fetch_rule_preview(const ClusterChoice& cluster,
   ProductionHost host{1};
   config->nodes = load_known_nodes(host, *config);
   const auto response = call_admin(host, *config, api::kPreviewRule, {bucket}, request);
-  if (!response || response->status >= 500)
+  if (!response || response->status > 405)
     return api::RulePreview{.is_estimate = true, .is_lower_bound = true, .rule = request.rule};
   if (response->status >= 400) return std::nullopt;
   return decode_response<api::RulePreview>(response->body);

@@ -21,12 +21,15 @@ void log_declared_difference(const admin::api::AppliedChange& change) {
   std::vector<std::string> lines = change.details.value_or(std::vector<std::string>{});
   if (change.previews) lines.push_back("previews: " + encode_json(*change.previews));
   const std::string details = fmt::to_string(fmt::join(lines, "; "));
-  const char* event =
-      change.action == "keep" ? "kept undeclared settings" : "applied a declared change";
-  telemetry::log_info(event, {{"action", change.action},
-                              {"kind", change.kind},
-                              {"name", change.name},
-                              {"details", details}});
+  if (change.action == "keep") {
+    telemetry::log_warn("kept settings that the apply file omits",
+                        {{"kind", change.kind}, {"name", change.name}, {"details", details}});
+    return;
+  }
+  telemetry::log_info("applied a declared change", {{"action", change.action},
+                                                    {"kind", change.kind},
+                                                    {"name", change.name},
+                                                    {"details", details}});
 }
 
 // Nobody reads the result of a reload, so deleting a bucket's last rule must stop that rule.
