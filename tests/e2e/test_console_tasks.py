@@ -84,6 +84,8 @@ class Tasks(StorageTest):
         self.put(bucket, dict.fromkeys(keys, b"x"))
         self.cluster.run("bucket", "set", bucket, "--public-folder=css/", "--dir", self.cluster.dir)
         page = self.open(f"buckets/{bucket}/settings?tab=public")
+        for is_on in (False, True):
+            field(page, "Anyone can download objects").set_checked(is_on)
         expect(field(page, "Public folders")).to_have_value("css/")
         for text in ("", "*", "/images"):
             field(page, "Public folders").fill(text)

@@ -151,7 +151,7 @@ function PublicAccessForm({ bucket, can, stored, onSaved }: FormProps<Stored>) {
         label="Anyone can download objects"
         hint="Clients need to know an object's key. They cannot list, upload or delete objects."
         value={choice.canRead}
-        onChange={(canRead) => grant({ canRead, folders: [] })}
+        onChange={(canRead) => grant({ canRead, folders: canRead ? publicAccessOf(stored.policy).folders : [] })}
       />
       {draft.canRead && <FolderFields lines={draft.folders} onChange={(folders) => grant({ folders })} />}
       <Checkbox
