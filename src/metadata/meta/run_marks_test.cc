@@ -97,6 +97,21 @@ TEST_F(RunMarks, a_run_that_took_shards_before_it_was_recorded_counts) {
   EXPECT_TRUE(is_check_due());
 }
 
+TEST_F(RunMarks, a_heartbeat_keeps_the_marks_and_only_a_revert_requests_a_check) {
+  EXPECT_TRUE(commit(1, 50));
+  pb::OpenDrives heartbeat;
+  heartbeat.set_node(1);
+  heartbeat.set_is_heartbeat(true);
+  for (const bool is_reverted : {false, true}) {
+    heartbeat.set_revision(marks().check().revision());
+    heartbeat.set_is_reverted(is_reverted);
+    ASSERT_TRUE(run(service().submit(heartbeat, soon())));
+    EXPECT_EQ(marks().check().revision(), heartbeat.revision() + 1);
+    EXPECT_EQ(marks().runs(0).mark(), 50U);
+    EXPECT_EQ(is_check_due(), is_reverted);
+  }
+}
+
 TEST_F(RunMarks, a_shard_without_a_receipt_requests_a_check) {
   EXPECT_TRUE(commit(0, 0));
   EXPECT_TRUE(is_check_due());

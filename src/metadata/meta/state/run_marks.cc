@@ -146,6 +146,10 @@ Result<void> apply_open_drives(Transaction& txn, pb::OpenDrives& command) {
   const bool is_first = check.revision() == 0;
   if (command.is_heartbeat()) {
     if (is_first) return make_error(ErrorCode::Conflict, "the node has not listed its drives");
+    if (command.is_reverted()) {
+      check.set_requested(check.requested() + 1);
+      check.set_lost(check.requested());
+    }
     check.set_revision(check.revision() + 1);
     view.put(kTopology, drive_check_key(node), encode_record(std::move(check)));
     return {};

@@ -141,11 +141,14 @@ Task<void> ExactMarks::send_heartbeat(meta::pb::DriveMarks* marks) {
   const std::uint64_t revision = marks->check().revision();
   const std::uint64_t sum = sum_of_marks(*marks);
   if (!mark_sum_) mark_sum_ = sum;
-  if (revision == 0 || sum == *mark_sum_) co_return;
+  // The runs cannot be listed yet, and a restart would forget the revert.
+  const bool reports_revert = is_reverted_ && !drives_.is_whole();
+  if (revision == 0 || (sum == *mark_sum_ && !reports_revert)) co_return;
   meta::pb::OpenDrives command;
   command.set_node(self_.value());
   command.set_revision(revision);
   command.set_is_heartbeat(true);
+  command.set_is_reverted(reports_revert);
   revision_max_ = revision + 1;
   auto submitting = meta_.submit(std::move(command), env_.clock.now() + kMarksTimeout);
   const Result<void> sent = co_await std::move(submitting);
