@@ -140,7 +140,17 @@ void Ring::walk(std::uint64_t hash, std::size_t count_max, Visit visit) const {
 std::vector<NodeId> Ring::candidates(std::uint64_t hash, std::size_t count_max) const {
   std::vector<NodeId> chosen;
   chosen.reserve(std::min(count_max, place_count_));
-  walk(hash, count_max, [&chosen](const Node& node) { chosen.push_back(node.id); });
+  if (zone_count_ != nodes_.size() || count_max > nodes_.size()) {
+    walk(hash, count_max, [&chosen](const Node& node) { chosen.push_back(node.id); });
+    return chosen;
+  }
+  // The same result without walk()'s allocations, since scans call this for every layout.
+  auto at = std::ranges::lower_bound(tokens_, hash, {}, &Token::position);
+  for (; chosen.size() < count_max; ++at) {
+    if (at == tokens_.end()) at = tokens_.begin();
+    const NodeId node = nodes_[at->node_index].id;
+    if (std::ranges::find(chosen, node) == chosen.end()) chosen.push_back(node);
+  }
   return chosen;
 }
 
