@@ -156,6 +156,9 @@ class Run(TemporaryServerTest):
         for key in ("before", "during"):
             self.assertTrue(second.get_object(Bucket="one", Key=key)["Body"].read() == body)
         self.assertEqual([each["Name"] for each in second.list_buckets()["Buckets"]], ["one"])
+        demo("kill", "1")
+        listing = [BINARY, "bucket", "ls"]
+        self.wait_for("a command", lambda: self.execute(listing, variables).returncode == 0)
         demo("add", code=2)
         demo("pause", "3")
         self.finish(process)

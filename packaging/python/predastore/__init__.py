@@ -7,6 +7,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal
@@ -18,7 +19,6 @@ PROGRAM: str = os.path.join(os.path.dirname(__file__), "program", "bin", "predas
 # Prefixes of the variables that could lead a client to another service, as in `predastore run`.
 _OTHER_SERVICE = (
     "AWS_ENDPOINT", "AWS_S3_ENDPOINT", "AWS_IAM_ENDPOINT", "AWS_STS_ENDPOINT",
-    "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT",
     "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",
     "AWS_SECURITY_TOKEN", "AWS_CREDENTIAL_", "AWS_ROLE_", "AWS_WEB_IDENTITY_", "AWS_CONTAINER_",
     "PREDASTORE_CONFIG", "PREDASTORE_DIR", "PREDASTORE_OPERATOR", "PREDASTORE_MINIO_DEFAULTS",
@@ -156,6 +156,13 @@ def _serve(options: Sequence[str]) -> Iterator[dict[str, str]]:
             raise ServerError(message or f"the server exited with code {process.returncode}")
 
 
+def _replace_boto3_session(session: object) -> object:
+    """boto3.client() would otherwise keep the credentials that it found first."""
+    boto3 = getattr(sys.modules.get("boto3"), "__dict__", {})
+    previous, boto3["DEFAULT_SESSION"] = boto3.get("DEFAULT_SESSION"), session
+    return previous
+
+
 @contextlib.contextmanager
 def _use_environment(wanted: Mapping[str, str]) -> Iterator[None]:
     """Afterwards restores only the variables that it has changed."""
@@ -170,7 +177,9 @@ def _use_environment(wanted: Mapping[str, str]) -> Iterator[None]:
                 os.environ.pop(name, None)
 
     assign(wanted)
+    session = _replace_boto3_session(None)
     try:
         yield
     finally:
+        _replace_boto3_session(session)
         assign(before)

@@ -117,7 +117,7 @@ Result<void> RunCluster::fork_node(std::uint32_t number) {
 
 int RunCluster::serve_node(std::uint32_t number) const {
   ::setsid();  // after Ctrl-C, the command can still clean up through S3
-  std::signal(kEndNodeSignal, SIG_DFL);
+  for (const int signal : {kEndNodeSignal, SIGTERM}) std::signal(signal, SIG_DFL);
   ::unsetenv("NOTIFY_SOCKET");
   const std::string home = layout_.node_directory(number);
   // running_server() recognizes the node by its standard input.
@@ -213,6 +213,10 @@ std::map<std::string, std::string> RunCluster::client_variables() const {
           {"AWS_SECRET_ACCESS_KEY", key_.secret_access_key},
           {"AWS_REGION", region},
           {"AWS_DEFAULT_REGION", region},
+          // These override ~/.aws/config, which could make a client ignore the endpoint.
+          {"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false"},
+          {"AWS_USE_FIPS_ENDPOINT", "false"},
+          {"AWS_USE_DUALSTACK_ENDPOINT", "false"},
           {"PREDASTORE_ENDPOINTS", fmt::format("{}", fmt::join(urls, ","))},
           {"PREDASTORE_DEMO_DIR", layout_.directory},
           {"PREDASTORE_DIR", layout_.node_directory(1)}};

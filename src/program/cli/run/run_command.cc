@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <poll.h>
@@ -32,28 +33,12 @@ constexpr auto kPermanentServerVariables =
                                 "PREDASTORE_HOST", "PREDASTORE_POOLS", "PREDASTORE_KEYRING"});
 // Prefixes of the variables that could lead the command to another service. The Python package has
 // the same list.
-constexpr auto kOtherServiceVariables =
-    std::to_array<const char*>({"AWS_ENDPOINT",
-                                "AWS_S3_ENDPOINT",
-                                "AWS_IAM_ENDPOINT",
-                                "AWS_STS_ENDPOINT",
-                                "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
-                                "AWS_USE_FIPS_ENDPOINT",
-                                "AWS_USE_DUALSTACK_ENDPOINT",
-                                "AWS_PROFILE",
-                                "AWS_DEFAULT_PROFILE",
-                                "AWS_ACCESS_KEY",
-                                "AWS_SECRET_KEY",
-                                "AWS_SESSION_TOKEN",
-                                "AWS_SECURITY_TOKEN",
-                                "AWS_CREDENTIAL_",
-                                "AWS_ROLE_",
-                                "AWS_WEB_IDENTITY_",
-                                "AWS_CONTAINER_",
-                                "PREDASTORE_CONFIG",
-                                "PREDASTORE_DIR",
-                                "PREDASTORE_OPERATOR",
-                                "PREDASTORE_MINIO_DEFAULTS"});
+constexpr auto kOtherServiceVariables = std::to_array<const char*>(
+    {"AWS_ENDPOINT", "AWS_S3_ENDPOINT", "AWS_IAM_ENDPOINT", "AWS_STS_ENDPOINT",
+
+     "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",
+     "AWS_SECURITY_TOKEN", "AWS_CREDENTIAL_", "AWS_ROLE_", "AWS_WEB_IDENTITY_", "AWS_CONTAINER_",
+     "PREDASTORE_CONFIG", "PREDASTORE_DIR", "PREDASTORE_OPERATOR", "PREDASTORE_MINIO_DEFAULTS"});
 
 struct TemporaryRunOptions {
   ServerFlags flags{};
@@ -193,6 +178,10 @@ class RunSupervisor {
 int run_with_temporary_server(const TemporaryRunOptions& options) {
   for (const std::string& bucket : options.buckets) {
     if (!is_bucket_name(bucket.substr(0, bucket.find(':')))) return reject_bucket_name(bucket);
+  }
+  // None of our descriptors may take the place of a closed standard stream.
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (::fcntl(stream, F_GETFD) < 0) (void)::open("/dev/null", O_RDWR);
   }
   const Descriptor signals = intercept_run_signals();
   if (signals.get() < 0) return fail(kExitFailed, error_of(errno, "signalfd").detail);

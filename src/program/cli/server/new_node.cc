@@ -76,9 +76,9 @@ Result<void> check_empty(const std::string& directory, const std::vector<std::st
                   directory, drives::example_of_other_files(directory, expected)));
 }
 
-// Whether the directory may hold what a node or MinIO has left. The search is bounded.
+// Whether the directory may hold what a node or MinIO has left. An incomplete search counts.
 bool has_remains_of_a_store(const std::string& directory) {
-  constexpr std::size_t kEntriesMax = 10'000;
+  constexpr std::size_t kEntriesMax = 200'000;
   for (const char* const name :
        {"predastore.toml", "node.key", "node.pem", "operator.key", "root_key.toml", "drive.id",
         "drives.map", "metadata", "data/meta", "data/drives", "shards", node::kKeyringFile}) {
@@ -92,7 +92,7 @@ bool has_remains_of_a_store(const std::string& directory) {
     const std::string name = entry->path().filename();
     if (list_contains("drive.id drives.map .minio.sys xl.meta", ' ', name)) return true;
   }
-  return false;
+  return error || entry != end(entry);
 }
 
 // MinIO starts beside other files, and test fixtures rely on that.
@@ -128,7 +128,10 @@ Result<void> replace_used_ports(procedures::NodeAddress& address) {
   PortReservations ports;
   for (std::uint16_t* const port : {&address.cluster_port, &address.admin_port}) {
     if (!is_port_in_use(*port)) continue;
-    PREDA_TRY(*port, ports.add());
+    PREDA_TRY(const std::uint16_t chosen, ports.add());
+    telemetry::log_info("replaced an internal port that is in use",
+                        {{"port", int{*port}}, {"new_port", int{chosen}}});
+    *port = chosen;
   }
   return {};
 }
