@@ -143,6 +143,7 @@ int RunCluster::serve_node(std::uint32_t number) const {
   if (has_started_) {  // a restart must not undo the test's changes
     startup.root_key.reset();
     startup.manifest = nullptr;
+    startup.apply_file = nullptr;
     startup.encrypts_by_default.reset();
   }
   return serve(std::move(config), layout_.log_file(number));

@@ -34,9 +34,8 @@ constexpr auto kPermanentServerVariables =
 // Prefixes of the variables that could lead the command to another service. The Python package has
 // the same list.
 constexpr auto kOtherServiceVariables = std::to_array<const char*>(
-    {"AWS_ENDPOINT", "AWS_S3_ENDPOINT", "AWS_IAM_ENDPOINT", "AWS_STS_ENDPOINT",
-
-     "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",
+    {"AWS_ENDPOINT", "AWS_S3_ENDPOINT", "AWS_IAM_ENDPOINT", "AWS_STS_ENDPOINT", "AWS_PROFILE",
+     "AWS_DEFAULT_PROFILE", "AWS_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",
      "AWS_SECURITY_TOKEN", "AWS_CREDENTIAL_", "AWS_ROLE_", "AWS_WEB_IDENTITY_", "AWS_CONTAINER_",
      "PREDASTORE_CONFIG", "PREDASTORE_DIR", "PREDASTORE_OPERATOR", "PREDASTORE_MINIO_DEFAULTS"});
 
