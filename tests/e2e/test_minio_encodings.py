@@ -81,7 +81,7 @@ class Encodings(DeclaredServerTest):
         for more, message in (
             (wrong, "decrypts none"),
             (wrong | {"MINIO_KMS_SECRET_KEY": "malformed"}, "decrypts none"),
-            ({}, "no valid MINIO_KMS_SECRET_KEY"),
+            ({}, "first set MINIO_KMS_SECRET_KEY"),
         ):
             done = self.execute(command, variables | more)
             self.assertEqual(done.returncode, 1, done.stderr)

@@ -108,6 +108,10 @@ struct LossList {
     if (omitted.count() > 0)
       text += fmt::format("OMITTED OBJECT VERSIONS ({}):\n  {}\n", omitted.count(),
                           fmt::join(omitted.lines(), "\n  "));
+    if (text.find("no valid MINIO_KMS_SECRET_KEY") != std::string::npos)
+      text.insert(text.find('\n'),
+                  " Some data is encrypted: first set MINIO_KMS_SECRET_KEY to the value that MinIO "
+                  "used, and start again.");
     return make_error(
         ErrorCode::Conflict,
         fmt::format("{}{}. To accept these losses, set PREDASTORE_MINIO_ACCEPT_LOSSES={}", text,
