@@ -114,16 +114,20 @@ class OneMachine(OneServerTest):
 
     def test_a_modified_drive_does_not_redirect_the_keys(self):
         confirm_secret(self.run_admin, self.secret)
+        leaked = kit_in(self.drive)["record"]
+        confirm_secret(self.run_admin, self.base / "second", "--replace")
         self.stop()
         record = kit_in(self.drive)["record"]
-        body = json.dumps({"record": record | {"public_key": "09" * 32, "generation": 2**50}})
-        header = f"predastore-recovery-kit 1 {zlib.crc32(body.encode()):08x}\n"
-        (self.drive / "recovery.kit").write_text(header + body)
-        self.start()
-        self.cli("kms", "key", "create", "later")
-        kit = kit_in(self.drive)
-        self.assertEqual(kit["record"], record)
-        self.assertIn("later", [each["name"] for each in kit["items"]])
+        for name, forged in (("own", record | {"public_key": "09" * 32}), ("leaked", leaked)):
+            body = json.dumps({"record": forged | {"generation": 2**50}})
+            header = f"predastore-recovery-kit 1 {zlib.crc32(body.encode()):08x}\n"
+            (self.drive / "recovery.kit").write_text(header + body)
+            self.start(PREDASTORE_RECOVERY_SECRET_FILE=self.secret)
+            self.cli("kms", "key", "create", name)
+            self.stop()
+            kit = kit_in(self.drive)
+            self.assertEqual(kit["record"], record)
+            self.assertIn(name, [each["name"] for each in kit["items"]])
 
 
 class ThreeNodes(JoinedClusterTest):

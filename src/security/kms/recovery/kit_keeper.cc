@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "crypto/key_files.h"
+#include "crypto/trust.h"
 #include "env/config_files.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
@@ -31,6 +32,24 @@ std::optional<crypto::RecoveryKey> supplied_secret_of(const RecoveryKit& kit) {
 
 void drop_kit_items(RecoveryKit& kit, const std::set<std::string>& ids) {
   std::erase_if(kit.items, [&ids](const KitItem& item) { return ids.contains(item.id); });
+}
+
+// A drive may have been in other hands, and anybody can wrap a key. So its kit counts only for a
+// supplied secret that was not replaced, and only with the items that can be verified.
+void merge_kit_of_drive(RecoveryKit& kit, RecoveryKit found, const std::string& ca_pem) {
+  const auto secret = supplied_secret_of(found);
+  if (!secret || kit.record.has_replaced(found.record.public_key)) return;
+  const bool is_current = found.record.public_key == kit.record.public_key;
+  if (is_current) found.record = kit.record;
+  std::erase_if(found.items, [&](const KitItem& item) {
+    if (is_current && kit.has(item.id)) return true;
+    return !item.certificate.empty() && !crypto::is_signed_by(ca_pem, item.certificate);
+  });
+  const Result<OpenKit> opened = open_kit(found, *secret);
+  if (!opened) return;
+  drop_kit_items(found,
+                 std::set<std::string>(opened->damaged_ids.begin(), opened->damaged_ids.end()));
+  kit.merge(found);
 }
 
 // A restore takes the newest CA, so the order must not depend on the clocks of several nodes.
@@ -166,14 +185,18 @@ Task<Result<void>> KitKeeper::refresh(Instant deadline) {
   }
   if (!is_supported) co_return Result<void>{};
   PREDA_CO_TRY(const RecoveryKit stored, co_await fetch_kit(deadline));
-  // The files outlive a restore of older metadata. A drive may have been in other hands, so it
-  // counts only if the operator has supplied its secret.
+  // The files outlive a restore of older metadata.
   const std::vector<KitCopy> copies = co_await load_copies();
   RecoveryKit next = stored;
   next.merge(kit_);
   for (const KitCopy& copy : copies) {
     if (copy.kit.record.cluster != stored.record.cluster) continue;
-    if (copy.location.drive.empty() || supplied_secret_of(copy.kit)) next.merge(copy.kit);
+    if (copy.location.drive.empty()) {
+      next.merge(copy.kit);
+    } else {
+      const std::string ca_pem = co_await load_ca_certificate();
+      merge_kit_of_drive(next, copy.kit, ca_pem);
+    }
   }
   if (!next.exists()) {
     parts_.on_refresh();
