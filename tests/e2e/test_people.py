@@ -13,7 +13,8 @@ from unittest import mock
 import harness
 from console_client import Browser, Response, fetch, query
 from iam_clients import outcome
-from one_server import DENIED, Key, OneServerTest, policy, statement
+from minio_admin_clients import AdminClient
+from one_server import DENIED, ROOT, Key, OneServerTest, policy, statement
 from scripted_provider import ScriptedProvider, share, xml_fields
 
 DAY = 86400
@@ -93,6 +94,8 @@ class People(PeopleTest):
         self.assertEqual(self.sign_in(staff, preferred_username="new").user["name"], "ann")
         self.assertEqual(self.sign_in(staff, sub="2", preferred_username="a b").user["name"], "a-b")
         self.user("app")
+        AdminClient(self.port, ROOT).add_user("a-b")
+        self.assertEqual(self.iam.list_access_keys(UserName="a-b")["AccessKeyMetadata"], [])
         for name in ("ANN", "a/b", "app", "root"):
             self.expect_rejection("belongs to another", staff, sub="3", preferred_username=name)
         self.expect_rejection("The provider sent: guests", sub="guest", groups=["guests"])
@@ -197,6 +200,18 @@ class MinioVariables(PeopleTest):
         self.assertEqual(self.provider.request["scope"], "openid minio")
         self.assertEqual(self.exchange(old).status, 403)
         self.assertEqual(self.write(session), DENIED)
+
+    def test_a_renamed_policy_still_denies_and_an_altered_name_is_unique(self) -> None:
+        self.start_with(ROLE_POLICY="readwrite,deny:data")
+        self.expect_rejection("does not exist")
+        self.iam.create_policy(
+            PolicyName="deny-data",
+            PolicyDocument=policy(statement("Deny", "s3:PutObject")),
+            Tags=[{"Key": "minio-name", "Value": "deny:data"}],
+        )
+        self.assertEqual(self.write(xml_fields(self.exchange({}))), DENIED)
+        for name, expected in ("a b", "^a-b-[0-9a-f]{8}$"), ("a-b", "^a-b$"):
+            self.assertRegex(self.sign_in(sub=name, preferred_username=name).user["name"], expected)
 
     def test_a_role_policy_replaces_the_claim(self) -> None:
         self.start_with("_PRIMARY", ROLE_POLICY="readwrite")

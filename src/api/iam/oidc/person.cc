@@ -1,5 +1,8 @@
 #include "iam/oidc/person.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <boost/json/value.hpp>
 #include <utility>
@@ -54,6 +57,10 @@ Result<access::PersonClaims> read_person(const boost::json::object& claims,
                               .name = person_name_of(claims),
                               .values = values_of(claim),
                               .may_be_replayed = source == TokenSource::client};
+  // ${jwt:preferred_username} is the user's name, which must not become that of another person.
+  if (access::is_from_minio(settings) && person.name != string_member(claims, "preferred_username"))
+    person.name =
+        fmt::format("{:.55}-{:08x}", person.name, access::policy::key_digest(person.subject));
   // MinIO separates policies by commas, whereas the name of an LDAP group contains them.
   if (access::is_from_minio(settings)) {
     for (const std::string& list : std::exchange(person.values, {})) {
@@ -78,9 +85,11 @@ Task<Result<std::string>> commit_sign_in(access::AccessCache* identities,
     return {};
   };
   PREDA_CO_CHECK(co_await identities->change(std::move(edit), deadline));
+  const std::string values =
+      fmt::format("{:.1000}", fmt::to_string(fmt::join(claims.values, ", ")));
   if (!changed_arn.empty())
     telemetry::log_info("stored the result of a sign-in",
-                        {{"user", changed_arn}, {"subject", claims.subject}});
+                        {{"user", changed_arn}, {"subject", claims.subject}, {"claim", values}});
   if (!outcome.rejection.empty()) co_return make_error(ErrorCode::Unauthorized, outcome.rejection);
   co_return outcome.user_id;
 }

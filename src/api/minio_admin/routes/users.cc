@@ -72,6 +72,9 @@ Result<void> add_user(const Call& call) {
     PREDA_CHECK(call.perform("CreateUser", {{"UserName", name}}));
   }
   PREDA_TRY(const Record* user, call.get(Entity::USER, name));
+  // People choose their names at the provider, and must not get the rights of an application.
+  if (user->entity().has_person())
+    return invalid("the name " + name + " belongs to a person of single sign-on. Use another name");
   PREDA_CHECK(set_user_secret(call, user->entity(), request.secret));
   return change_user_status(call, user->entity(), request.is_enabled);
 }

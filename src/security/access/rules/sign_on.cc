@@ -97,11 +97,22 @@ class PersonSignIn {
     }
     if (!is_from_minio(settings_)) return;
     const Strings& fixed = settings_.role_policies();
+    std::set<std::string> wanted{fixed.begin(), fixed.end()};
+    if (fixed.empty()) wanted = values;
+    std::set<std::string> missing = wanted;
     for (const Record* managed : list_entities(state_, Entity::POLICY, provider_.account())) {
-      const std::string& name = managed->entity().name();
-      if ((fixed.empty() ? values.contains(name) : contains(fixed, name)) && is_usable(managed))
-        policies_.insert(managed->entity().id());
+      // An import may have renamed the policy.
+      const pb::NamedText* original = find_named(managed->entity().tags(), "minio-name");
+      const std::string& name = original != nullptr ? original->text() : managed->entity().name();
+      if (!wanted.contains(name) || !is_usable(managed)) continue;
+      policies_.insert(managed->entity().id());
+      missing.erase(name);
     }
+    // A missing policy may have had a Deny. A claim often has other values, which MinIO ignores
+    // too.
+    if (fixed.empty() || missing.empty()) return;
+    groups_.clear();
+    policies_.clear();
   }
 
   const Entity* find_user() const {
@@ -150,7 +161,7 @@ class PersonSignIn {
 
   std::string explain_no_grant() const {
     if (!settings_.role_policies().empty())
-      return "no policy of MINIO_IDENTITY_OPENID_ROLE_POLICY exists. Ask an administrator";
+      return "a policy of MINIO_IDENTITY_OPENID_ROLE_POLICY does not exist. Ask an administrator";
     if (claims_.values.empty())
       return fmt::format(
           "the provider sent no value of the claim \"{}\" for {}. Ask an "
