@@ -503,7 +503,7 @@ Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> vol
   if (list.is_empty() || given == consent ||
       (given == "on" && !has_shown_other_losses(volumes, consent)))
     co_return fits;
-  if (given != "on" && fits) remember_shown_losses(volumes, consent);
+  if (given != "on") remember_shown_losses(volumes, consent);
   Error error = list.rejection(
       "MinIO's files are unchanged. Correct these with MinIO's image, or copy from a running MinIO "
       "with `predastore import`");

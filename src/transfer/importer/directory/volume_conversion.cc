@@ -9,6 +9,7 @@
 #include "copy/source/source_lease.h"
 #include "importer/control/import_start.h"
 #include "importer/directory/directory_plan.h"
+#include "telemetry/log.h"
 
 namespace predastore::importer {
 namespace {
@@ -18,6 +19,25 @@ constexpr std::uint64_t kConversionBatchBytes = std::uint64_t{32} << 20;
 constexpr std::size_t kConversionBatchesMax = 16;
 constexpr std::size_t kConversionPageVersions = 64;
 constexpr std::uint64_t kStoredOmissionsMax = 100'000;
+
+// A missing drive looks like a deletion, and after a move the copy is the only one.
+void warn_of_kept_copy(const std::string& bucket, const std::string& key) {
+  telemetry::log_warn("kept converted versions that MinIO's files no longer list",
+                      {{"bucket", bucket}, {"key", key}});
+}
+
+// Advances to `key`, or without one to the end, and returns its versions.
+Task<Result<std::vector<copy::LocalVersion>>> seek_converted(copy::LocalListing* listing,
+                                                             const std::string* bucket,
+                                                             const std::string* key) {
+  for (;;) {
+    PREDA_CO_TRY(const auto name, co_await listing->peek_key());
+    if (!name || (key != nullptr && *name > *key)) co_return std::vector<copy::LocalVersion>{};
+    PREDA_CO_TRY(auto versions, co_await listing->take_key());
+    if (key != nullptr && *name == *key) co_return versions;
+    warn_of_kept_copy(*bucket, *name);
+  }
+}
 
 }  // namespace
 
@@ -158,15 +178,12 @@ Task<Result<void>> VolumeConversion::walk(Bucket* bucket) {
   copy::LocalListing listing{context_.meta, context_.env.clock, query};
   for (;;) {
     PREDA_CO_TRY(const auto page, co_await run_blocking(access.threads(), next_page));
-    if (page.empty()) co_return co_await dispatch(bucket);
+    if (page.empty()) {
+      PREDA_CO_CHECK(co_await seek_converted(&listing, &query.bucket, nullptr));
+      co_return co_await dispatch(bucket);
+    }
     for (const ListedKey& key : page) {
-      std::vector<copy::LocalVersion> local;
-      for (;;) {
-        PREDA_CO_TRY(const auto name, co_await listing.peek_key());
-        if (!name || *name > key.name) break;
-        PREDA_CO_TRY(auto versions, co_await listing.take_key());
-        if (*name == key.name) local = std::move(versions);
-      }
+      PREDA_CO_TRY(const auto local, co_await seek_converted(&listing, &query.bucket, &key.name));
       std::vector<copy::VersionTask> tasks = copy::plan_key(key.versions, local, true);
       PREDA_CO_CHECK(co_await add_key(bucket, &key, std::move(tasks)));
     }
@@ -187,7 +204,10 @@ Task<Result<void>> VolumeConversion::add_key(Bucket* bucket, const ListedKey* ke
   std::ranges::rotate(tasks,
                       std::ranges::find(tasks, copy::Action::check, &copy::VersionTask::action));
   for (copy::VersionTask& task : tasks) {
-    if (task.action == copy::Action::remove) continue;
+    if (task.action == copy::Action::remove) {
+      warn_of_kept_copy(bucket->record.name, key->name);
+      continue;
+    }
     const std::uint64_t bytes = task.version.size_bytes;
     std::shared_ptr<SharedParts> parts;
     if (key->parts.contains(task.version.version_id))
