@@ -152,7 +152,7 @@ class Peers(test_peers.PodTest):
         self.wait_for("the keys are encrypted", lambda: all(map(is_encrypted, volumes)))
         self.wait_for_status(lambda status: not key_problems(status), state="healthy")
         kill(self.pods[3])
-        self.wait_for_status(state="degraded")
+        self.wait_for_status(state="degraded", partial=True)
         self.write_objects()
         self.start(3)
         self.wait_for_status(state="healthy")
