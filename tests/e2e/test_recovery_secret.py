@@ -52,7 +52,9 @@ class OneMachine(OneServerTest):
         self.assertIn("predastore secret create", self.status_text())
         self.secret.write_bytes(self.create_on_a_terminal() + b"\r\n")
         self.cli("kms", "rotate", "--wait")
-        self.cli("kms", "retire", "default", 1, "--yes")
+        retire = ("kms", "retire", "default", 1, "--yes")
+        self.assertIn("predates the recovery secret", self.cli(*retire, check=False).stderr)
+        self.cli(*retire, "--force")
         self.wait_for(
             "the kit drops the retired key",
             lambda: [each["name"] for each in kit_in(self.drive)["items"]].count("default") == 1,

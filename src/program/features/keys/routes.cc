@@ -13,6 +13,7 @@
 #include "features/keys/recovery_secret.h"
 #include "kms/key_manager.h"
 #include "kms/keyring_file.h"
+#include "kms/recovery/kit_keeper.h"
 #include "kms/sealing/reseal_pass.h"
 #include "kms/vault_provider.h"
 #include "meta/settings.h"
@@ -241,6 +242,17 @@ Task<Result<void>> check_backups_survive(const KeyCall& call, kms::MasterKey key
     co_return kms_conflict(
         fmt::format("master key {} was never exported, and older metadata backups need it. Run "
                     "`predastore kms export FILE` first, or pass --force to destroy the key",
+                    name));
+  // `version` counts the kit as an export, but only backups since the confirmation have that kit.
+  PREDA_CO_TRY(const kms::MasterKey stored,
+               co_await call.feature.keys->require_key(key.name, call.deadline()));
+  const kms::KeyVersion* const recorded = stored.find(version.number);
+  if (is_in_keyring && recorded != nullptr && !recorded->is_exported &&
+      version.created_ms < call.feature.recovery->kit().record.generation)
+    co_return kms_conflict(
+        fmt::format("master key {} predates the recovery secret, which cannot restore it for "
+                    "earlier metadata backups. Pass --force if you need none of those, or run "
+                    "`predastore kms export FILE` first",
                     name));
   PREDA_CO_TRY(const backup::BackupState backups,
                co_await call.feature.backups->state(call.deadline()));
