@@ -65,10 +65,18 @@ class CertificatePlanner {
     return create_authority();
   }
 
-  // If the node still has its ca.pem, no drive can introduce another CA.
+  // If the node still has its ca.pem, no drive can introduce another CA. Otherwise a CA
+  // that is newer than the saved ca.pem must be on all drives, because anybody can add to a kit.
   const crypto::CertificateAuthority* authority_of_secret() const {
     const kms::OpenKit& kit = identity_.keys.opened;
-    if (is_lost_file(config_.ca_file)) return current_authority(kit, previous_ca());
+    const auto* const newest = current_authority(kit, previous_ca());
+    if (newest == nullptr || previous_ca().empty()) return newest;
+    const auto agrees = [&](const kms::RecoveryKit& copy) {
+      return copy.record.public_key != identity_.keys.kit.record.public_key ||
+             copy.has_authority(newest->cert_pem());
+    };
+    if (is_lost_file(config_.ca_file) && std::ranges::all_of(load_kit_copies(config_, {}), agrees))
+      return newest;
     for (const crypto::CertificateAuthority& each : kit.authorities) {
       if (crypto::is_signed_by(each.cert_pem(), previous_ca())) return &each;
     }

@@ -208,6 +208,21 @@ TEST_F(AdoptionTest, only_the_current_secret_restores_the_ca_and_the_keys) {
   EXPECT_EQ(load_keyring_file(at("etc/keyring")).value().entries.size(), 1U);
 }
 
+TEST_F(AdoptionTest, a_newer_ca_counts_only_if_all_kits_have_it) {
+  const auto secret = new_secret(config_.cluster_id);
+  options_.recovery_key = secret;
+  kms::RecoveryKit kit = kit_for(secret);
+  std::ofstream{at("a/metadata/node/recovery.kit")} << kms::encode_kit(kit);
+  const auto newer = crypto::CertificateAuthority::create(config_.cluster_id).value();
+  kms::KitItem item = kms::wrap_authority(kit.record, newer).value();
+  item.added_ms = 1;
+  kit.add(item);
+  std::ofstream{at("b/metadata/node/recovery.kit")} << kms::encode_kit(kit);
+  EXPECT_EQ(plan_adoption(options_).value().files->contents.at("ca.pem"), text("backup/ca.pem"));
+  std::ofstream{at("a/metadata/node/recovery.kit")} << kms::encode_kit(kit);
+  EXPECT_EQ(plan_adoption(options_).value().files->contents.at("ca.pem"), newer.cert_pem());
+}
+
 TEST_F(AdoptionTest, a_backup_configures_the_member_with_this_address) {
   const auto secret = new_secret(config_.cluster_id);
   const node::NodeEntry second = entry_at({"127.0.0.2"}, "n2");

@@ -1,5 +1,7 @@
 #include "procedures/start/new_cluster.h"
 
+#include <fmt/format.h>
+
 #include "access/access_keys.h"
 #include "env/system_random.h"
 
@@ -24,7 +26,11 @@ Result<void> write_new_cluster(ConfigFiles& disk, const std::string& directory,
   PREDA_TRY(const access::AccessKey key, access::make_access_key());
   const std::string key_text = root_key_text({key.id, std::string{key.secret.reveal()}});
   PREDA_CHECK(disk.create(directory + "/ca.key", authority.key_pem(), kPrivateFile));
-  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
+  // An existing cluster may have revoked any earlier name.
+  const std::string name = cluster.members.empty()
+                               ? "first"
+                               : fmt::format("peer-{:08x}", random_node_id().value() >> 32U);
+  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, name));
   PREDA_CHECK(disk.create(directory + "/operator.key", person.key_pem, kPrivateFile));
   PREDA_CHECK(disk.create(directory + "/operator.pem", person.cert_pem, kPublicFile));
   if (founders.front().directory == directory) {
