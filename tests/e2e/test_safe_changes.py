@@ -8,7 +8,7 @@ from contextlib import closing
 
 import harness
 from iam_clients import outcome
-from one_server import DENIED, OneServerTest, statement
+from one_server import DENIED, OneServerTest, policy, statement
 
 ORIGIN = "https://shop.example.com"
 RULE = 'lifecycle.old = {prefix = "logs/", expire_days = 1}\n'
@@ -95,16 +95,20 @@ class SafeChanges(OneServerTest):
         self.cli("user", "set", user, "--read", "data")
         self.wait_for("no key writes", lambda: uploads() == {DENIED})
 
-    def test_a_user_of_an_earlier_release_keeps_the_limit_of_its_deleted_key(self):
+    def test_a_generated_user_keeps_the_limit_of_its_deleted_key(self):
         self.start()
-        key = self.cli_key("key", "create", "--read", "data")["AccessKeyId"]
-        user = "key-" + key
-        self.cli("user", "set", user, "--clear-permissions")
-        self.cli("policy", "attach", "AmazonS3FullAccess", "--user", user)
-        self.iam.delete_access_key(UserName=user, AccessKeyId=key)
-        successor = self.client("s3", self.iam.create_access_key(UserName=user)["AccessKey"])
-        self.assertEqual(outcome(successor.list_objects_v2, Bucket="data"), "ok")
-        self.assertEqual(outcome(successor.put_object, Bucket="data", Key="k"), DENIED)
+        file = self.base / "policy.json"
+        for action in "s3:*", "*":
+            file.write_text(policy(statement("Allow", action, "arn:aws:s3:::data")))
+            key = self.cli_key("key", "create", "--policy", file)["AccessKeyId"]
+            user = "key-" + key
+            # As earlier releases stored it.
+            self.cli("user", "set", user, "--clear-permissions")
+            self.cli("policy", "attach", "AmazonS3FullAccess", "--user", user)
+            self.iam.delete_access_key(UserName=user, AccessKeyId=key)
+            successor = self.client("s3", self.iam.create_access_key(UserName=user)["AccessKey"])
+            self.assertEqual(outcome(successor.list_objects_v2, Bucket="data"), "ok")
+            self.assertEqual(outcome(successor.put_object, Bucket="data", Key="k"), DENIED)
 
     def test_commands_set_a_public_folder_cors_and_a_quota(self):
         self.start()

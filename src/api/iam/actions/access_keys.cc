@@ -1,7 +1,9 @@
 #include "access/identity/credentials.h"
 #include "access/rules/derived_keys.h"
+#include "access/rules/entities.h"
 #include "access/rules/key_users.h"
 #include "access/rules/keys.h"
+#include "access/rules/lists.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
 #include "s3wire/dates.h"
@@ -88,11 +90,31 @@ Result<void> update_access_key(Call& call) {
 }
 
 // Unlike access::delete_key, this never deletes the user.
+// A generated user outlives its last key here, and must not be left with full access.
+Result<void> keep_limit_of_last_key(access::Transaction& transaction, const pb::AccessKey& key) {
+  const access::AccessState& state = transaction.state();
+  const Record* owner = state.find_by_id(key.user());
+  if (owner == nullptr || owner->is_mirrored() || !owner->entity().is_implicit() ||
+      key.policy().empty() || access::keys_of(state, key.account(), key.user()).size() > 1)
+    return {};
+  transaction.accept_ineffective_denials();
+  PREDA_CHECK(access::adopt_key_policy(transaction, key.user()));
+  access::Entity user = state.find_by_id(key.user())->entity();
+  const std::string full_access = access::records::aws_policy_id("AmazonS3FullAccess");
+  if (!access::erase_value(*user.mutable_attached_policies(), full_access)) return {};
+  // The policy was not adopted, for example because it also allows actions outside S3.
+  if (access::find_named(user.inline_policies(), access::kPermissionsPolicy) == nullptr &&
+      user.boundary().empty()) {
+    access::set_named(*user.mutable_inline_policies(), access::kPermissionsPolicy, key.policy());
+    user.set_boundary(full_access);
+  }
+  PREDA_CHECK(access::save_entity(transaction, std::move(user)));
+  return {};
+}
+
 Result<void> delete_access_key(Call& call) {
   PREDA_TRY(const Record* record, named_key(call));
-  // A generated user stays, and must keep the limit of its last key.
-  call.transaction->accept_ineffective_denials();
-  PREDA_CHECK(access::adopt_key_policy(*call.transaction, record->key().user()));
+  PREDA_CHECK(keep_limit_of_last_key(*call.transaction, record->key()));
   call.transaction->erase(*record);
   return {};
 }
