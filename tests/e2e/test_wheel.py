@@ -18,7 +18,9 @@ from containers import output
 from declared_server import ROOT_KEY, fetch
 from temporary_server import TemporaryServerTest, require_loopback_only
 
-PACKAGES = "boto3==1.43.11 hypothesis==6.179.0 pyarrow==27.0.0 pytest==9.2.0 twine==7.0.0"
+PACKAGES = (
+    "boto3==1.43.11 cloudpickle==3.1.3 hypothesis==6.179.0 pyarrow==27.0.0 pytest==9.2.0 twine==7.0.0"
+)
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups")
 GUIDE = "guides/test_server.md"
 TESTS = """
@@ -120,7 +122,7 @@ class Wheel(TemporaryServerTest):
         selection = "S3FileSystem or test_s3fs_limited_permissions"
         printed = self.as_user("python", "-m", "pytest", "-v", tests, "-k", selection)
         self.assertIn("test_s3fs_limited_permissions_create_bucket PASSED", printed)
-        self.assertGreaterEqual(int(re.search(r"(\d+) passed", printed)[1]), 36, printed)
+        self.assertGreaterEqual(int(re.search(r"(\d+) passed", printed)[1]), 37, printed)
 
 
 if __name__ == "__main__":
