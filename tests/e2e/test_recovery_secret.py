@@ -53,7 +53,7 @@ class OneMachine(OneServerTest):
         self.secret.write_bytes(self.create_on_a_terminal() + b"\r\n")
         self.cli("kms", "rotate", "--wait")
         retire = ("kms", "retire", "default", 1, "--yes")
-        self.assertIn("predates the recovery secret", self.cli(*retire, check=False).stderr)
+        self.assertIn("predates the recovery secret", self.run_admin(*retire).stderr)
         self.cli(*retire, "--force")
         self.wait_for(
             "the kit drops the retired key",
