@@ -19,7 +19,8 @@ from declared_server import ROOT_KEY, fetch
 from temporary_server import TemporaryServerTest, require_loopback_only
 
 PACKAGES = (
-    "boto3==1.43.11 cloudpickle==3.1.3 hypothesis==6.179.0 pyarrow==27.0.0 pytest==9.2.0 twine==7.0.0"
+    "boto3==1.43.11 cloudpickle==3.1.3 hypothesis==6.179.0 pyarrow==27.0.0"
+    " pytest==9.2.0 twine==7.0.0"
 )
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups")
 GUIDE = "guides/test_server.md"
