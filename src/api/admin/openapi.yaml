@@ -127,6 +127,23 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Explanation" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/accounts/{account}/grantees/{bucket}:
+    get:
+      operationId: listGrantees
+      summary: "List the account's identities that can use one of its buckets"
+      description: "Conditions are evaluated for the caller's connection."
+      x-audience: operators
+      x-action: predastore:ListGrantees
+      x-sessions: own-account
+      x-feature-level: 7
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Grantees" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/accounts/{account}/groups:
     get:
       operationId: listGroups
@@ -731,6 +748,24 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RestorePlan" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{name}/rule-preview:
+    post:
+      operationId: previewRule
+      summary: "Count the objects that a lifecycle rule matches, and those that are due now"
+      description: "After 3 s, it returns an estimate."
+      x-audience: operators
+      x-action: predastore:PreviewRule
+      x-sessions: handler
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PreviewRule" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RulePreview" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}/rules/{verb}:
     post:
       operationId: changeBucketRule
@@ -1316,6 +1351,24 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/keys/{id}/permissions:
+    post:
+      operationId: setKeyPermissions
+      summary: "Replace a key's policy"
+      description: "A generated user and its keys change too, if they share it."
+      x-audience: operators
+      x-action: predastore:SetKeyPermissions
+      x-sessions: root
+      x-feature-level: 7
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/KeyPermissions" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/Key" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/keys/{id}/rotate:
     post:
       operationId: rotateKey
@@ -1410,6 +1463,33 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/MasterKey" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/recovery:
+    get:
+      operationId: getRecoveryKit
+      summary: "Download the keys that are wrapped for the recovery secret"
+      x-audience: operators
+      x-action: predastore:GetRecoveryKit
+      x-sessions: never
+      x-feature-level: 23
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RecoverySecret" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: confirmSecret
+      summary: "Wrap all keys for a recovery secret"
+      x-audience: operators
+      x-action: predastore:ConfirmSecret
+      x-sessions: never
+      x-feature-level: 23
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ConfirmSecret" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RecoverySecret" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/kms/reseal:
     post:
@@ -1898,6 +1978,43 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/ScrubList" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/sso:
+    get:
+      operationId: getSso
+      summary: "Show the settings of single sign-on, and check the provider"
+      x-audience: operators
+      x-action: predastore:GetSso
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SsoStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: setSso
+      summary: "Set the provider through which people sign in"
+      x-audience: operators
+      x-action: predastore:SetSso
+      x-sessions: never
+      x-feature-level: 23
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SsoSettings" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SsoStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: setSso2
+      summary: "Turn single sign-on off"
+      description: "This suspends the keys, links and sessions of all people."
+      x-audience: operators
+      x-action: predastore:SetSso
+      x-sessions: never
+      x-feature-level: 23
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
   /v1/standby:
     get:
       operationId: getStandby
@@ -2369,10 +2486,11 @@ components:
       type: object
       required: [action, kind, name]
       properties:
-        action: { type: string, enum: ["create", "update"] }
-        kind: { type: string, enum: ["bucket", "class", "group", "key", "policy", "pool", "target", "user"] }
+        action: { type: string, enum: ["create", "update", "keep"] }
+        kind: { type: string, enum: ["bucket", "class", "group", "key", "policy", "pool", "sso", "target", "user"] }
         name: { type: string }
         details: { type: array, items: { type: string }, description: "Such as `remove lifecycle rule old`." }
+        previews: { type: object, additionalProperties: { $ref: "#/components/schemas/RulePreview" }, description: "Of the changed lifecycle rules, by id." }
     AppliedChanges:
       type: object
       required: [changes]
@@ -2381,6 +2499,7 @@ components:
         revoked_keys: { type: array, items: { type: string }, description: "The keys whose declared secret was not installed or enabled, because it is revoked." }
         account_disabled: { type: boolean, description: "Set if the account is disabled." }
         followed: { type: array, items: { type: string }, description: "The entries that a standby takes from its source instead, such as `user app`." }
+        kept: { type: array, items: { $ref: "#/components/schemas/AppliedChange" }, description: "How the declared resources still differ from the manifest afterwards." }
     ApplyRing:
       type: object
       properties:
@@ -2472,6 +2591,7 @@ components:
         when_full: { type: string, enum: ["drop", "refuse"], description: "Absent in lists." }
         rules: { $ref: "#/components/schemas/BucketRules", description: "Absent in lists, and for console sessions." }
         pool: { type: string, description: "Of new objects. Absent in a cluster with one pool." }
+        public_folders: { type: array, items: { type: string }, description: "Present if only these folders are public. Absent in lists." }
     BucketImport:
       type: object
       required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages, accepted_settings, deleted_versions, deleted_bytes, hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent, removal_pending, removal_error, all_buckets]
@@ -2552,6 +2672,7 @@ components:
         lifecycle: { type: object, additionalProperties: { $ref: "#/components/schemas/LifecycleRule" } }
         notifications: { type: object, additionalProperties: { $ref: "#/components/schemas/NotificationRule" } }
         replication: { type: object, additionalProperties: { $ref: "#/components/schemas/ReplicationRule" } }
+        cors: { type: array, items: { $ref: "#/components/schemas/CorsRule" } }
     BucketSettings:
       type: object
       description: "A field that is present replaces the stored value."
@@ -2571,6 +2692,10 @@ components:
         pool: { type: string, description: "Of new objects." }
         rs: { type: string, description: "Of new objects, such as 4+2." }
         force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
+        public_folders: { type: array, items: { type: string }, description: "The folders that everyone may read, such as images/. `*` is the whole bucket." }
+        cors: { type: array, items: { $ref: "#/components/schemas/CorsRule" }, description: "All rules." }
+        quota: { type: string, description: "Such as 10GiB, or `none`." }
+        compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
     Capacity:
       type: object
       description: "Of the nodes that are up and store data. Drives on one file system count its free space once."
@@ -2670,6 +2795,25 @@ components:
       required: [key_ids]
       properties:
         key_ids: { type: array, items: { type: string }, description: "From the export." }
+    ConfirmSecret:
+      type: object
+      additionalProperties: false
+      required: [public_key]
+      properties:
+        public_key: { type: string, description: "Derived from the secret, which is never sent." }
+        expected: { type: string, description: "The current public key, if there is one." }
+        ca: { type: string, description: "The wrapped CA, if the server cannot read its key." }
+        force: { type: boolean, description: "Proceed even if only the previous secret restores some keys." }
+    CorsRule:
+      type: object
+      additionalProperties: false
+      required: [origins, methods]
+      properties:
+        origins: { type: array, items: { type: string }, description: "Such as https://app.example.com, or `*`." }
+        methods: { type: array, items: { type: string } }
+        headers: { type: array, items: { type: string }, description: "That requests may have." }
+        expose_headers: { type: array, items: { type: string } }
+        max_age_seconds: { type: integer, minimum: 0 }
     CreateAccount:
       type: object
       additionalProperties: false
@@ -2679,7 +2823,7 @@ components:
         id: { type: string, description: "12 digits; random by default." }
     CreateKey:
       type: object
-      description: "Without `user` and `root`, the owner is a new user `key-ID` that may use all of S3."
+      description: "Without `user` and `root`, the owner is a new user `key-ID` with the S3 permissions of `policy`, or else with all of them."
       additionalProperties: false
       properties:
         description: { type: string, description: "At most 256 bytes." }
@@ -2831,6 +2975,8 @@ components:
         arn: { type: string }
         created_ms: { type: integer }
         disabled: { type: boolean, description: "True for a disabled user." }
+        person: { $ref: "#/components/schemas/Person", description: "Of a user that single sign-on has created." }
+        sso_group: { type: string }
     EntityDetails:
       type: object
       description: "Fields that do not apply to the kind of entity are empty."
@@ -2840,6 +2986,8 @@ components:
         arn: { type: string }
         created_ms: { type: integer }
         disabled: { type: boolean, description: "True for a disabled user." }
+        person: { $ref: "#/components/schemas/Person", description: "Of a user that single sign-on has created." }
+        sso_group: { type: string }
         policies: { type: array, items: { type: string }, description: "The attached managed policies." }
         inline_policies: { type: object, additionalProperties: { type: string }, description: "Documents by name." }
         boundary: { type: string, description: "The managed policy that limits the permissions." }
@@ -2924,6 +3072,23 @@ components:
       properties:
         code: { type: string }
         state: { type: string }
+    Grantee:
+      type: object
+      description: "The lists have prefixes. The empty prefix is the entire bucket."
+      required: [kind, name, list, read, write, remove]
+      properties:
+        kind: { type: string, enum: ["everyone", "group", "role", "user"] }
+        name: { type: string }
+        list: { type: array, items: { type: string } }
+        read: { type: array, items: { type: string } }
+        write: { type: array, items: { type: string } }
+        remove: { type: array, items: { type: string } }
+    Grantees:
+      type: object
+      required: [grantees, is_truncated]
+      properties:
+        grantees: { type: array, items: { $ref: "#/components/schemas/Grantee" } }
+        is_truncated: { type: boolean, description: "After 1,000 entries or 5 s." }
     GroupMembers:
       type: object
       additionalProperties: false
@@ -2937,6 +3102,7 @@ components:
       properties:
         policy: { type: string, description: "The inline policy `permissions`; empty removes it." }
         policies: { type: array, items: { type: string }, description: "Names of managed policies." }
+        sso_group: { type: string, description: "Only for a group: the provider's group whose people join it. Empty ends the mapping." }
     Heal:
       type: object
       required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes, chunks_acknowledged, scans]
@@ -3274,6 +3440,12 @@ components:
       required: [keys]
       properties:
         keys: { type: array, items: { $ref: "#/components/schemas/Key" }, description: "Sorted by id." }
+    KeyPermissions:
+      type: object
+      additionalProperties: false
+      required: [policy]
+      properties:
+        policy: { type: string, description: "The JSON document." }
     KeyWithSecret:
       type: object
       required: [access_key_id, enabled, created_ms, secret_changed_ms, description, secret_access_key]
@@ -3480,6 +3652,7 @@ components:
         targets: { type: object, additionalProperties: { $ref: "#/components/schemas/TargetSettings" }, description: "A new webhook needs `signing_secret`, which is empty for unsigned requests." }
         classes: { type: object, additionalProperties: { $ref: "#/components/schemas/SetStorageClass" } }
         pools: { type: object, additionalProperties: { $ref: "#/components/schemas/PoolRequest" }, description: "Their drives must exist." }
+        sso: { $ref: "#/components/schemas/SsoSettings", description: "Only for the first account." }
     MasterKey:
       type: object
       required: [name, versions]
@@ -3669,6 +3842,15 @@ components:
       properties:
         bucket: { type: string, description: "Empty for the account and the admin API." }
         key: { type: string, description: "An object. If empty or ending in `/`: any object with this prefix." }
+    Person:
+      type: object
+      description: "The origin of a user that single sign-on has created."
+      required: [provider, subject, signed_in_ms, keys_end_ms]
+      properties:
+        provider: { type: string, description: "Its URL; empty if it was deleted." }
+        subject: { type: string }
+        signed_in_ms: { type: integer, description: "Updated once a day." }
+        keys_end_ms: { type: integer, description: "Unless the person signs in again; 0 if they are suspended." }
     Placement:
       type: object
       required: [bucket, key, size_bytes, inline_bytes, metadata_replicas, chunk_count, chunks]
@@ -3778,6 +3960,13 @@ components:
         drive_failures_left: { type: integer, minimum: 0 }
         may_fail: { type: string }
         capacity: { $ref: "#/components/schemas/Capacity" }
+    PreviewRule:
+      type: object
+      additionalProperties: false
+      required: [rule]
+      properties:
+        rule: { $ref: "#/components/schemas/LifecycleRule", description: "It is evaluated alone, and as if it were enabled." }
+        id: { type: string, description: "If the bucket has this rule, `rule` changes only the present fields." }
     Problem:
       type: object
       description: "One entry of `reasons` or `warnings`, with advice."
@@ -3832,6 +4021,14 @@ components:
       required: [bytes_per_second]
       properties:
         bytes_per_second: { type: integer, description: "0 is unlimited." }
+    RecoverySecret:
+      type: object
+      required: [kit, peer_public_key, pending_nodes, has_ca]
+      properties:
+        kit: { type: string, description: "The wrapped keys in Base64. Only the secret opens them." }
+        peer_public_key: { type: string, description: "Of the cluster secret, if the node has a peer list." }
+        pending_nodes: { type: array, items: { type: string }, description: "Whose drives do not use the current secret yet." }
+        has_ca: { type: boolean, description: "Whether the secret restores the current CA." }
     RedundancyLevel:
       type: object
       required: [shards_to_spare, chunks]
@@ -4091,6 +4288,24 @@ components:
         provider: { type: string, enum: ["keyring", "vault"], description: "By default, the provider does not change." }
         vault_key: { type: string, description: "An existing transit key." }
         resume: { type: boolean, description: "Only rewrap the bucket keys, without a new version." }
+    RulePreview:
+      type: object
+      description: "What a lifecycle rule would do to the existing objects."
+      required: [matching_objects, matching_bytes, matching_versions, due_objects, due_versions, due_bytes, due_transitions, due_uploads, keys_examined, is_estimate, is_lower_bound, keeps_versions, rule]
+      properties:
+        matching_objects: { type: integer, minimum: 0 }
+        matching_bytes: { type: integer, minimum: 0, description: "Of those objects." }
+        matching_versions: { type: integer, minimum: 0, description: "Noncurrent versions, without delete markers." }
+        due_objects: { type: integer, minimum: 0, description: "Would expire now." }
+        due_versions: { type: integer, minimum: 0, description: "Noncurrent versions that would be deleted now." }
+        due_bytes: { type: integer, minimum: 0, description: "Of both." }
+        due_transitions: { type: integer, minimum: 0 }
+        due_uploads: { type: integer, minimum: 0 }
+        keys_examined: { type: integer, minimum: 0 }
+        is_estimate: { type: boolean, description: "Only the first keys were examined." }
+        is_lower_bound: { type: boolean, description: "The estimate is not extrapolated to the other keys." }
+        keeps_versions: { type: boolean, description: "Expired objects become noncurrent versions." }
+        rule: { $ref: "#/components/schemas/LifecycleRule", description: "The complete rule." }
     Scrub:
       type: object
       required: [state, suspect, overdue, recent_faults]
@@ -4153,6 +4368,7 @@ components:
         version: { type: string }
         cluster: { type: string, description: "The cluster's name, or else the start of its id." }
         key_description: { type: string, description: "Only if the user was generated for the key." }
+        key_days: { type: integer, minimum: 0, description: "How long a person's keys work after a sign-in." }
     SetBackupSchedule:
       type: object
       additionalProperties: false
@@ -4185,6 +4401,8 @@ components:
         default_retention: { type: string, description: "Such as governance:30d, or `none`." }
         pool: { type: string, description: "Of new objects. A migration moves the existing ones." }
         force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
+        public_folders: { type: array, items: { type: string }, description: "The folders that everyone may read, such as images/. `*` is the whole bucket." }
+        cors: { type: array, items: { $ref: "#/components/schemas/CorsRule" }, description: "All rules." }
     SetCluster:
       type: object
       description: "At least one field must be present."
@@ -4313,6 +4531,27 @@ components:
       required: [buckets]
       properties:
         buckets: { type: array, items: { type: string } }
+    SsoSettings:
+      type: object
+      description: "A field that is present replaces the stored value. A new provider starts with the defaults."
+      additionalProperties: false
+      properties:
+        url: { type: string, description: "The issuer. Required at first, like `client_id`." }
+        client_id: { type: string }
+        client_secret: { type: string, description: "Empty for a public client. Never returned." }
+        display_name: { type: string, description: "On the sign-in button." }
+        scopes: { type: string, description: "Separated by spaces; empty selects them." }
+        claim: { type: string, description: "Lists a person's groups; `groups` by default." }
+        key_days: { type: integer, minimum: 0, description: "How long keys work after a sign-in; 30 by default." }
+    SsoStatus:
+      type: object
+      required: [from_minio_variables, redirect_uri, groups]
+      properties:
+        settings: { $ref: "#/components/schemas/SsoSettings", description: "Absent if single sign-on is off." }
+        from_minio_variables: { type: boolean }
+        redirect_uri: { type: string, description: "Of the responding node; empty if its console is off." }
+        groups: { type: object, additionalProperties: { type: string }, description: "The provider's group, by the name of the local one." }
+        problem: { type: string, description: "Why the responding node cannot use the provider." }
     StagedRing:
       type: object
       required: [epoch, algorithm, vnodes, slots, version, sum]
@@ -4766,6 +5005,7 @@ components:
       properties:
         policy: { type: string, description: "The inline policy `permissions`; empty removes it." }
         policies: { type: array, items: { type: string }, description: "Names of managed policies." }
+        sso_group: { type: string, description: "Only for a group: the provider's group whose people join it. Empty ends the mapping." }
         groups: { type: array, items: { type: string } }
         requests_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
         bytes_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
