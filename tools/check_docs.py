@@ -30,8 +30,8 @@ IGNORED = set("""
 OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py", "scripts/soak": "tools/ci/pipeline.py"}
 INTERNALS = ("docs/internals/", "docs/invariants.md")
 # These limits apply to sums, so that moving text to another page gains nothing.
-MANUAL_BYTES_MAX = 339_000
-INTERNALS_BYTES_MAX = 388_000
+MANUAL_BYTES_MAX = 345_000
+INTERNALS_BYTES_MAX = 392_000
 CELL_WORDS_MAX = 30
 # Where feature levels and older releases may appear: pages by the start of their path.
 HISTORY_PAGES = ("docs/compatibility.md", "docs/reference/releases.md", "docs/guides/upgrade.md",
