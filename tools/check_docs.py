@@ -24,7 +24,7 @@ CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", "packaging", "cmake
 SOURCE = r"\.(?:cc|h|py|proto|mjs|md|yaml)"
 # Examples, and names that belong to others (system calls, protocols, programs).
 IGNORED = set("""
-    drive.id s3.pem s3.key x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy fail_duration node.pem ListBucket
+    drive.id drive.key s3.pem s3.key x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy fail_duration node.pem ListBucket
 """.split())
 # Wrappers, and the files that define their options.
 OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py", "scripts/soak": "tools/ci/pipeline.py"}

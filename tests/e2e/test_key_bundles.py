@@ -122,7 +122,7 @@ class KeyBundles(DeclaredServerTest):
 
     def test_a_running_server_survives_its_first_disk_without_the_secret(self):
         def uploads():
-            self.assertIsNone(self.server.poll(), self.read_log())
+            self.assertIsNone(self.server.poll())
             return outcome(self.s3.put_object, Bucket="files", Key="new", Body=b"x")[0] == 200
 
         self.create("abc")
@@ -135,7 +135,8 @@ class KeyBundles(DeclaredServerTest):
         self.wait_encrypted()
         self.wait_for_status_text("any 1 drive;")
         orders.write_text(f"eio {self.base}/a\n")
-        self.wait_for("the failover", lambda: uploads() and "starts from" in self.read_log())
+        self.repeat_until_logged(uploads, "the node starts from")
+        self.wait_for("the failover ends", uploads)
         self.ledger.verify(self.s3)
 
     def test_plaintext_stays_until_the_drive_has_the_wrapped_key(self):
