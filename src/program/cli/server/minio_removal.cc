@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <thread>
 
 #include "admin/api/status.h"
 #include "base/parse.h"
@@ -57,8 +58,14 @@ std::vector<std::string> find_trashes(const std::vector<std::string>& volumes) {
   return trashes;
 }
 
+// After a short conversion, the node is still creating the copies of its metadata.
 Result<api::Status> fetch_healthy_status(ProductionHost& host, const node::Config& config) {
-  PREDA_TRY(const StatusAnswer answer, ask_status(host, config));
+  constexpr int kAttemptsMax = 40;
+  PREDA_TRY(StatusAnswer answer, ask_status(host, config));
+  for (int attempt = 1; answer.state == "degraded" && attempt < kAttemptsMax; ++attempt) {
+    std::this_thread::sleep_for(500ms);
+    PREDA_TRY(answer, ask_status(host, config));
+  }
   if (answer.state != "healthy")
     return removal_rejected("the server must be running and healthy; see `predastore status`");
   api::Status status;

@@ -18,6 +18,7 @@
 #include "node/node.h"
 #include "node/startup/conversion_space.h"
 #include "node/startup/minio_setup.h"
+#include "raft/copies/copies.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -368,19 +369,27 @@ class MinioConversion final : private importer::MoveTarget {
     co_return co_await run_blocking(env_.blocking, measure);
   }
 
-  // A write is acknowledged without the shards of slow drives.
+  bool has_all_metadata_copies() const {
+    if (node_.copies() == nullptr) return true;
+    const raft::CopiesStatus copies = node_.copies()->status();
+    return copies.whole >= copies.wanted;
+  }
+
+  // A write is acknowledged without the shards of slow drives, and before a new node has all copies
+  // of its metadata.
   Task<Result<void>> wait_for_parity() override {
     std::uint64_t pending = UINT64_MAX;
     for (Instant until = kNever; env_.clock.now() < until;) {
       PREDA_CO_TRY(const auto cluster, co_await node_.meta().cluster_state(context_.deadline()));
-      if (cluster.repair_pending == 0 || node_.rs().parity_shards == 0 || has_failed_drive({}))
+      if ((cluster.repair_pending == 0 && has_all_metadata_copies()) ||
+          node_.rs().parity_shards == 0 || has_failed_drive({}))
         co_return Result<void>{};
       if (cluster.repair_pending < pending) until = env_.clock.now() + kParityStallTimeout;
       pending = std::min(pending, cluster.repair_pending);
       co_await sleep_for(env_.clock, 100ms);
     }
     co_return make_error(ErrorCode::TimedOut,
-                         "copies lack shards. Check the drives and their space");
+                         "the copy lacks redundancy. Check the drives and their space");
   }
 
   // A move waits for space, because only a running node reclaims the shards that a crash orphaned.
