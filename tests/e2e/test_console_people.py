@@ -2,6 +2,7 @@
 """People sign in with a browser at two real providers. Their users reach a standby."""
 
 import os
+import ssl
 import subprocess
 import time
 from typing import Any
@@ -176,7 +177,7 @@ class SecondSite(SiteTest):
     def test_a_disabled_person_has_no_access_at_either_site(self) -> None:
         provider = self.enterContext(ScriptedProvider())
         self.addCleanup(provider.shutdown)
-        source, copy = self.site(nodes=3, tls=False), self.site(tls=False)
+        source, copy = self.site(nodes=3), self.site(tls=False)
         source.store().create_bucket("data")
         source.store().put("data", "a", b"text")
         source.query("sso", "set", provider.url, "--client-id=app")
@@ -186,7 +187,12 @@ class SecondSite(SiteTest):
                 "group", "create", name, f"--sso-group={name}", "--read=data", "--dir", source.dir
             )
         nodes = [(source, 1), (source, 2), (source, 3), (copy, 1)]
-        browsers = [Browser(console_url(site.config(number))) for site, number in nodes]
+        os.environ["AWS_CA_BUNDLE"] = str(source.s3_ca)
+        self.addCleanup(os.environ.pop, "AWS_CA_BUNDLE")
+        tls = ssl.create_default_context(cafile=source.s3_ca)
+        urls = [console_url(site.config(number)) for site, number in nodes]
+        browsers = [Browser(url.replace("http", "https"), tls=tls) for url in urls[:3]]
+        browsers.append(Browser(urls[3]))
         for name in ("bob", "ann"):
             provider.sign_in(browsers[0], sub=name, groups=both)
         key = xml_fields(browsers[0].iam("CreateAccessKey"))
@@ -201,7 +207,8 @@ class SecondSite(SiteTest):
 
         def access(index: int) -> tuple[str, int]:
             s3 = client(nodes[index][0], "s3", key, nodes[index][1])
-            return outcome(s3.get_object, Bucket="data", Key="a"), fetch(links[index]).status
+            status = fetch(links[index], tls=tls).status
+            return outcome(s3.get_object, Bucket="data", Key="a"), status
 
         harness.wait_for(
             "all nodes serve ann", lambda: set(map(access, range(4))) == {("ok", 200)}, 120
