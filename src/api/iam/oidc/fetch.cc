@@ -6,7 +6,7 @@
 
 #include "access/policy/ip_range.h"
 #include "iam/oidc/jwt.h"
-#include "meta/access.pb.h"
+#include "access/identity/record.h"
 
 namespace predastore::iam::oidc {
 
