@@ -5,6 +5,7 @@ import { can, currentUser } from "../../api/session";
 import { Button, Card, Command, Facts, FormDialog, Name, Notice, toast } from "../../components";
 import { formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
+import "./access.css";
 import { accountOption, type Kind } from "./iam";
 
 type Details = Schema<"EntityDetails">;
@@ -67,17 +68,19 @@ export function SignOnOrigin({ entity: { person, sso_group: group, disabled } }:
   const hasAccess = person.keys_end_ms > Date.now();
   return (
     <Card title="Single sign-on" description="Each sign-in updates the groups. Its time is recorded once a day.">
-      <Facts
-        items={[
-          ["Provider", <Name value={person.provider || "Deleted"} />],
-          ["Subject", <Name value={person.subject} />],
-          ["Last sign-in", formatTime(person.signed_in_ms)],
-          !disabled && [
-            "Keys and links",
-            hasAccess ? `Work until ${formatTime(person.keys_end_ms)}` : "Suspended until the next sign-in",
-          ],
-        ]}
-      />
+      <div class="person">
+        <Facts
+          items={[
+            ["Provider", <Name value={person.provider || "Deleted"} />],
+            ["Subject", <Name value={person.subject} />],
+            ["Last sign-in", formatTime(person.signed_in_ms)],
+            !disabled && [
+              "Keys and links",
+              hasAccess ? `Work until ${formatTime(person.keys_end_ms)}` : "Suspended until the next sign-in",
+            ],
+          ]}
+        />
+      </div>
     </Card>
   );
 }

@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include "access/identity/record.h"
 #include "access/policy/ip_range.h"
 #include "iam/oidc/jwt.h"
-#include "access/identity/record.h"
 
 namespace predastore::iam::oidc {
 
