@@ -57,6 +57,7 @@ class SafeChanges(OneServerTest):
         self.assertIn("due now: 2 objects", self.cli("apply", file).stdout)
         kept = self.cli("apply", self.write("[buckets.data]")).stdout
         self.assertRegex(kept, "^kept bucket data\n  lifecycle rule old still runs")
+        self.assertIn("declares nothing", self.cli("apply", self.write("")).stderr)
 
     def test_a_session_previews_only_what_it_may_list_and_configure(self):
         self.start()
@@ -127,19 +128,14 @@ class SafeChanges(OneServerTest):
     def test_a_running_node_applies_a_changed_file_unless_it_is_invalid(self):
         self.start(PREDASTORE_APPLY=self.write("[buckets.data]\n" + RULE))
         valid = '[buckets.data]\nquota = "1KiB"\n'
-
-        def problems():
-            found = self.query("status").get("problems", [])
-            return "".join(each["text"] for each in found if each["code"] == "apply_file")
-
         for addition, text in ("qouta = 1", "toml:3:"), ('[users.a]\ngroups = "no"', "group no"):
             self.write(valid + addition)
-            self.wait_for("the warning", lambda text=text: text in problems())
+            self.wait_for_problem(text, code="apply_file")
             self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 0)
         self.write(valid)
         self.wait_for("the deleted rule stops", lambda: not self.rule()["enabled"])
         self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
-        self.wait_for("the warning ends", lambda: not problems())
+        self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
 
     def test_a_file_declares_single_sign_on(self):
         self.start()

@@ -99,6 +99,8 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
                bool is_confirmed) {
   Variables variables = Variables::of_process();
   PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(file, variables));
+  if (encode_json(manifest) == encode_json(api::Manifest{}))
+    fmt::print(stderr, "warning: {} declares nothing\n", printable(file));
   for (const std::string& warning : manifest_warnings(manifest))
     fmt::print(stderr, "warning: {}\n", printable(warning));
   for (const auto& [name, bucket] : manifest.buckets) warn_about_declared_rules(name, bucket);
