@@ -135,8 +135,12 @@ class Peers(test_peers.PodTest):
         for i in (1, 2, 3):
             self.run_on(i, adopt)
         self.start(1, 2, 3)
-        self.wait_for_problem("sealing key", code="sealing_key_missing")
-        for line in discard.splitlines():
+        reseal, *write_off = discard.splitlines()
+        self.wait_for(
+            "all peers confirm the loss",
+            lambda: self.run_admin(*reseal.split()[1:]).returncode == 0,
+        )
+        for line in write_off:
             self.run_on(1, line)
         for i in (1, 2, 3):
             self.wait_for_probe(i, "health")
