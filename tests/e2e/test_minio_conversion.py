@@ -278,7 +278,7 @@ class Conversion(ConversionTest):
         self.assertEqual(self.minio_files(), before)
         disks.mount("-o", "remount,size=2g", volume)
         # With its admin port taken, the start ends after the plan and before the copy.
-        with socket.create_server(("127.0.0.2", self.port - 1200)):
+        with socket.create_server(("", self.port - 1200)):
             self.command("server", code=1, PREDASTORE_HOST="127.0.0.2")
         size = shutil.disk_usage(volume).used + 110 * MIB  # a drive reserves 64 MiB
         disks.mount("-o", f"remount,size={size}", volume)
