@@ -88,9 +88,9 @@ class Peers(test_peers.PodTest):
         done = self.execute(*self.in_pod(i, *line.removeprefix("predastore").split()))
         self.assertEqual(done.returncode, 0, done)
 
-    def put_encrypted(self, ledger: harness.Ledger, key: str) -> None:
+    def put_encrypted(self, key: str) -> None:
         s3 = s3_client(self.address(1))
-        ledger.put(s3, "files", key, Pattern(key, 100 * KIB), ServerSideEncryption="AES256")
+        self.ledger.put(s3, "files", key, Pattern(key, 100 * KIB), ServerSideEncryption="AES256")
 
     def check_that_an_empty_volume_rejoins(self) -> None:
         """Its list names only itself, as before the growth of a cluster."""
@@ -103,7 +103,6 @@ class Peers(test_peers.PodTest):
         self.ledger.verify(s3_client(self.address(1)))
 
     def test_running_peers_replace_a_lost_secret(self) -> None:
-        self.put_encrypted(self.ledger, "encrypted")
         old, self.secret = self.secret, NEW_SECRET
         self.assertIn("does not trust", self.run_admin("cert", "rotate", "trust").stderr)
         (self.base / "secret").write_text(NEW_SECRET)
@@ -126,7 +125,8 @@ class Peers(test_peers.PodTest):
         self.check_that_an_empty_volume_rejoins()
 
     def test_stopped_peers_keep_their_unencrypted_objects(self) -> None:
-        self.put_encrypted(harness.Ledger(), "lost")
+        self.ledger = harness.Ledger()  # Some objects of the setup are encrypted.
+        self.ledger.put(s3_client(self.address(1)), "files", "plain", Pattern(1, 200 * KIB))
         for pod in self.pods.values():
             kill(pod)
         self.secret = NEW_SECRET
@@ -144,7 +144,7 @@ class Peers(test_peers.PodTest):
             self.run_on(1, line)
         for i in (1, 2, 3):
             self.wait_for_probe(i, "health")
-        self.put_encrypted(self.ledger, "new")
+        self.put_encrypted("new")
         self.check_that_an_empty_volume_rejoins()
 
 
