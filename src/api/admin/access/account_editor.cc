@@ -74,6 +74,11 @@ Result<const Record*> AccountEditor::put_key(const std::string& id,
   PREDA_CHECK(access::check_text("secret access key", settings.secret_access_key, 256));
 
   const auto stored = access::get_key(state(), id);
+  if (stored && (*stored)->key().account() != account_)
+    return make_error(
+        ErrorCode::Conflict,
+        "access key " + id +
+            " belongs to another account. Select it with --account, or use another id");
   access::pb::AccessKey key;
   key.set_is_enabled(true);
   if (stored) key = (*stored)->key();
