@@ -124,6 +124,7 @@ class People(PeopleTest):
         self.assertNotIn(CLIENT_SECRET, self.cli("sso", "show", "--json").stdout)
         self.assertEqual(self.cli("sso", "rm", check=False).returncode, 2)
         self.cli("sso", "rm", "--yes")
+        self.assertIn("already off", self.cli("sso", "rm", "--yes", check=False).stderr)
         self.assertEqual((self.write(self.key), fetch(link).status), (DENIED, 403))
         self.stop()
         for text, exit_code in (self.provider.url, 0), (CLIENT_SECRET, 1):
@@ -132,6 +133,7 @@ class People(PeopleTest):
     def test_a_provider_that_is_down_stops_only_sign_ins(self) -> None:
         wrong = self.cli("sso", "set", self.provider.url + "/x", "--client-id=app", check=False)
         self.assertIn(f"Use exactly that URL: {self.provider.url}", wrong.stderr)
+        self.cli("sso", "set", f"{self.provider.url}/.well-known/openid-configuration")
         self.provider.is_down = True
         self.start()
         self.assertEqual(self.write(self.key), "ok")

@@ -190,6 +190,7 @@ Task<Result<api::SsoStatus>> set_sso(const SignOnCall& call, api::SsoSettings re
                                        request.display_name || request.scopes || request.claim))
     co_return declared_by_variables();
   if (request.url) {
+    request.url = request.url->substr(0, request.url->find("/.well-known/openid-configuration"));
     const Location location = Location::of_issuer(*request.url);
     const std::string problem = co_await call.feature.probe(location);
     if (!problem.empty())
@@ -205,7 +206,11 @@ Task<Result<api::SsoStatus>> set_sso(const SignOnCall& call, api::SsoSettings re
 
 // Also with MinIO's variables, so that a compromised provider can be removed without a restart.
 Task<Result<void>> remove_sso(const SignOnCall& call) {
-  return admin::edit_identities(call, access::remove_sign_on);
+  return admin::edit_identities(call, [](access::Transaction& transaction) -> Result<void> {
+    if (access::find_sign_on(transaction.state()) == nullptr)
+      return make_error(ErrorCode::NotFound, "single sign-on is already off");
+    return access::remove_sign_on(transaction);
+  });
 }
 
 }  // namespace

@@ -37,6 +37,8 @@ int sso_set(const ClusterChoice& cluster, const api::SsoSettings& request) {
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify the provider's URL and --client-id, or a setting to change");
   const int code = call_cluster(cluster, api::kSetSso, {}, request).print(cluster, print_sso);
+  if (code == kExitOk && (request.client_id || request.client_secret))
+    fmt::print(stderr, "note: the client id and secret are not checked until somebody signs in\n");
   if (code == kExitOk && request.url)
     fmt::print(stderr,
                "note: register the redirect URI at the provider. If people open the console at "
