@@ -126,6 +126,9 @@ class Roles(harness.ClusterTest):
         self.assertEqual(status(), 200)
         self.assertIn("laptop", run("cert", "revoke", "laptop", *directory).stdout)
         harness.wait_for("the operator is rejected", lambda: status() == 403)
+        command = ["env", f"PREDASTORE_OPERATOR={self.keys}/laptop.pem", harness.BINARY, "status"]
+        harness.wait_for("the status names the cause", lambda: b"was revoked" in subprocess.run(
+            [*command, *directory], capture_output=True, timeout=120, check=False).stdout)
 
     def shorten(self, path):
         """A certificate for the same node and key, with ten days left."""

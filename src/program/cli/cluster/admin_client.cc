@@ -142,6 +142,11 @@ class Questions {
     if (response ? response->head.status == 403 : response.error().code == ErrorCode::Unauthorized)
       is_client_rejected_ = true;
     if (!response) co_return std::move(response).error();
+    if (response->head.status == 403) {
+      const AdminAnswer denial{403, std::string{response->body.text()}};
+      co_return make_error(ErrorCode::Unavailable,
+                           "the node runs, but denied access (HTTP 403): " + denial.message());
+    }
     if (response->head.status != 200)
       co_return make_error(ErrorCode::Unavailable,
                            fmt::format("the admin API returned HTTP {}", response->head.status));

@@ -16,8 +16,8 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Correct the cause that the warning names, or finish the upgrade and run `predastore secret "
-    "create`. Until then, erase each disk before it leaves."};
+    "If the warning lasts longer than a minute, correct the cause that it names. Until then, erase "
+    "each disk before it leaves."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
 

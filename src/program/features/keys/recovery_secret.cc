@@ -26,7 +26,9 @@ constexpr cluster::Advice kSecretLacksCaAdvice{
     "Enter the secret as root on the machine with ca.key. If that key is lost, replace the CA.",
     "secret confirm"};
 constexpr cluster::Advice kSecretPendingAdvice{
-    "recovery_incomplete", "Start or remove these nodes, and keep any previous secret until then."};
+    "recovery_incomplete",
+    "Start or remove the nodes that are down; the others need about a minute. Keep any previous "
+    "secret until then."};
 constexpr cluster::Advice kReplacedPeerSecretAdvice{
     "recovery_incomplete",
     "Restart each peer with the new secret. To keep the old one, enter it in `predastore secret "
