@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import tomllib
 
 import boto3
 from botocore.config import Config
@@ -53,7 +54,8 @@ class Run(TemporaryServerTest):
 
     def test_failures_set_the_exit_code(self):
         script = 'curl -s "$AWS_ENDPOINT_URL/one/private"; exit 7'
-        done = self.run_command("--bucket=one", "--", "sh", "-c", script, code=7)
+        done = self.run_command("--nodes=3", "--bucket=one", "--", "sh", "-c", script, code=7)
+        self.assertNotIn("the peer closed the connection", done.stderr)
         self.assertRegex(done.stderr, '"key":"private".*AccessDenied')
         self.assertIn("cannot run missing", self.run_command("--", "missing", code=127).stderr)
         script = 'kill -9 "$(cat "$PREDASTORE_DIR/server.pid")"'
@@ -166,8 +168,9 @@ class Run(TemporaryServerTest):
 
     def test_a_permanent_server_can_choose_its_port_too(self):
         self.spawn([BINARY, "server", "s3", "--listen", "127.0.0.1:0"], ROOT_KEY)
-        pattern = r"S3: http://(\S+)\n"
-        address = harness.wait_for("the address", lambda: re.search(pattern, self.read_log()))[1]
+        self.expect_log('"event":"serve"')
+        address = tomllib.loads((self.base / "s3/predastore.toml").read_text())["listen"]["s3"]
+        self.expect_log(f"S3: http://{address}")
         self.wait_for("healthy", lambda: fetch(address, "/-/health")[0] == 200)
         self.assertNotEqual(address, "127.0.0.1:9000")
         with self.assertRaisesRegex(ClientError, "InvalidLocationConstraint"):

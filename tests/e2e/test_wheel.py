@@ -99,7 +99,9 @@ class Wheel(TemporaryServerTest):
     def test_the_fixtures_and_the_examples_of_the_guide(self):
         examples = manual.blocks(GUIDE, "pytest", "python")
         (self.base / "test_app.py").write_text("\n".join([TESTS, *examples]))
-        self.assertIn("7 passed", self.as_user("python", "-m", "pytest"))
+        printed = self.as_user("python", "-m", "pytest", "-v")
+        for text in ("test_upload PASSED", "test_node_failure PASSED", "7 passed"):
+            self.assertIn(text, printed)
         self.assert_nothing_remains()
 
     def test_the_module_and_the_program_unset_the_same_variables(self):

@@ -39,6 +39,21 @@ bool is_notable_log_line(const std::string& line) {
   return has(R"("level":"warn")") || has(R"("level":"error")") || has(R"("status":403)");
 }
 
+// The first "stop" line of the final shutdown. Lines start with their time, so they sort by it.
+std::string find_shutdown_line(const DemoLayout& layout) {
+  std::string first;
+  for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
+    if (host_files().exists(layout.node_directory(number) + kStoppedMarker)) continue;
+    std::ifstream stream{layout.log_file(number)};
+    std::string last;
+    for (std::string line; std::getline(stream, line);) {
+      if (line.find(R"("event":"stop")") != std::string::npos) last = line;
+    }
+    if (!last.empty() && (first.empty() || last < first)) first = last;
+  }
+  return first;
+}
+
 bool redirect_descriptor(int target, const std::string& path, int flags) {
   const Descriptor opened{::open(path.c_str(), flags | O_CLOEXEC)};
   return opened.get() >= 0 && ::dup2(opened.get(), target) == target;
@@ -224,11 +239,14 @@ std::map<std::string, std::string> RunCluster::client_variables() const {
 }
 
 std::string RunCluster::notable_log_lines() const {
+  const std::string shutdown = find_shutdown_line(layout_);  // which causes warnings itself
   std::string text;
   for (std::uint32_t number = 1; number <= layout_.nodes.size(); ++number) {
     std::ifstream stream{layout_.log_file(number)};
     std::deque<std::string> lines;
     for (std::string line; std::getline(stream, line);) {
+      if (!shutdown.empty() && line > shutdown && line.find("served request") == std::string::npos)
+        continue;
       if (is_notable_log_line(line)) lines.push_back(line);
       if (lines.size() > kNotableLinesMax) lines.pop_front();
     }
