@@ -142,8 +142,10 @@ class People(PeopleTest):
         )
         self.expect_rejection("failed to reach", groups="staff")
         self.wait_for_status(lambda status: "identity_provider" in str(status["problems"]))
+        self.cli("sso", "set", "--scopes", "email,groups")
         self.provider.is_down = False
         self.sign_in(groups="staff")
+        self.assertEqual(self.provider.request["scope"], "openid email groups")
 
     def test_keys_and_links_outlast_the_session_but_not_30_days(self) -> None:
         link, library = share(self.ann, "data", "a"), self.base / "clock.so"

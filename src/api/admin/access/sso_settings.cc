@@ -1,5 +1,6 @@
 #include "admin/access/sso_settings.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,7 @@ Result<void> put_sso(access::Transaction& transaction, const api::SsoSettings& s
   if (settings.client_secret) next.set_secret(*settings.client_secret);
   if (settings.display_name) next.set_display_name(*settings.display_name);
   if (settings.scopes) next.set_scopes(*settings.scopes);
+  std::ranges::replace(*next.mutable_scopes(), ',', ' ');  // MinIO's separator
   if (settings.claim) next.set_claim(*settings.claim);
   if (settings.key_days) next.set_key_days(*settings.key_days);
   return access::set_sign_on(transaction, url, std::move(next));
