@@ -8,6 +8,7 @@
 #include "cluster/members/members_file.h"
 #include "crypto/trust.h"
 #include "drives/mount_points.h"
+#include "env/config_files.h"
 #include "telemetry/log.h"
 
 namespace predastore::drives {
@@ -31,6 +32,16 @@ SavedKeys keys_to_save(const node::Config& config, const StartupFiles& files,
     has_peers = !members || members->nodes.size() > 1;
   }
   return {drive_count > 1, !has_peers || is_home_on_data_disk(config)};
+}
+
+// A drive beneath the home directory gets no configuration, but it can outlive that directory. An
+// adoption then needs the addresses of the nodes.
+Result<void> save_members(const StartupFiles& files, const std::string& drive) {
+  const auto members = files.contents.find(kMembersFile);
+  if (members == files.contents.end() || !host_files().exists(drive + kSavedDirectory)) return {};
+  const std::string path = drive + kSavedDirectory + "/members";
+  if (const auto stored = host_files().load(path); stored && *stored == members->second) return {};
+  return host_files().replace(path, members->second, kPrivateFile);
 }
 
 // `locations` are those that could be read. The others keep their last known id and mount point.
@@ -205,6 +216,8 @@ Task<void> NodeSaver::save() {
       }
       if (files && gets_files) {
         PREDA_CHECK(save_files(*files, directory, keys, is_synced));
+      } else if (files && id != DriveId{}) {
+        (void)save_members(*files, directory);  // the next run retries
       }
       if (files && is_start) {
         PREDA_CHECK(delete_withdrawn_secrets(*files, directory));

@@ -298,8 +298,13 @@ class AdoptionPlanner {
       if (const auto stored = cluster::load_stored_members(data_dir)) add(*stored);
     }
     const auto saved = saved_.find(drives::kMembersFile);
-    for (const std::string& text :
-         {local ? *local : "", saved != saved_.end() ? saved->second : ""}) {
+    std::vector<std::string> lists{local ? *local : "", saved != saved_.end() ? saved->second : ""};
+    for (const std::string& drive : found_.drives) {
+      if (!is_lost_ || found_.saved) break;
+      if (const auto text = load_text(drive + drives::kSavedDirectory + "/members"))
+        lists.insert(lists.begin(), *text);
+    }
+    for (const std::string& text : lists) {
       const auto known = cluster::decode_known_members(as_bytes(text));
       if (!known || known->cluster != config_.cluster_id) continue;
       add(known->nodes);

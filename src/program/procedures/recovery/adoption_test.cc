@@ -311,6 +311,17 @@ TEST_F(AdoptionTest, drives_without_a_configuration_get_the_defaults) {
   EXPECT_FALSE(fs::exists(at("lib/meta")));
 }
 
+TEST_F(AdoptionTest, a_drive_from_beneath_the_lost_home_directory_names_the_members) {
+  add_peer();
+  for (const node::DriveEntry& drive : config_.drives)
+    fs::remove_all(drive.directory + "/metadata");
+  fs::create_directories(at("a/metadata/node"));
+  std::ofstream{at("a/metadata/node/members")} << files_.contents.at(drives::kMembersFile);
+  options_.ca_directory = at("backup");
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(adopted().nodes.size(), 2U);
+}
+
 TEST_F(AdoptionTest, an_unknown_previous_ca_is_not_reported_as_replaced) {
   for (const node::DriveEntry& drive : config_.drives)
     fs::remove_all(drive.directory + "/metadata");
