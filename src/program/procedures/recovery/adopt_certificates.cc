@@ -253,6 +253,12 @@ class CertificatePlanner {
       plan_.next_steps.push_back(fmt::format(
           "when the node runs, revoke its previous key as an operator: `predastore cert revoke {}`",
           lost->serial));
+    const auto person = crypto::holder_of(previous(home() + "/operator.pem", "operator.pem"));
+    if (person && plan_.files.contains("operator.pem"))
+      plan_.next_steps.push_back(fmt::format(
+          "the previous operator stays valid until `predastore cert revoke {}`. If the lost disk "
+          "had ca.key and may be in other hands, replace the CA",
+          person->name));
   }
 
   // Applies the checks of a self-renewal, which ignore only the expiry.
