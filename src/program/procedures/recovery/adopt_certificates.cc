@@ -52,6 +52,10 @@ class CertificatePlanner {
             "if the machine with ca.key is permanently lost, see `predastore cert restore --help`");
       return issue(*authority, "the CA of the recovery secret", had_operator());
     }
+    if (current_authority(identity_.keys.opened, previous_ca()) != nullptr)
+      return make_error(ErrorCode::Conflict,
+                        "the drives disagree about the current CA. Unmount any drive that missed "
+                        "a replacement of the CA or was in other hands, and repeat the command");
     PREDA_CHECK(check_secret_not_needed());
     if (!identity_.is_alone) return unauthorized();
     const auto kept = crypto::CertificateAuthority::load(saved("ca.pem"), saved("ca.key"));
@@ -65,20 +69,22 @@ class CertificatePlanner {
     return create_authority();
   }
 
-  // If the node still has its ca.pem, no drive can introduce another CA. Otherwise a CA
-  // that is newer than the saved ca.pem must be on all drives, because anybody can add to a kit.
+  // Anybody can add a CA to the kit on one drive. It therefore counts only if the node's own ca.pem
+  // has it, or else most kits.
   const crypto::CertificateAuthority* authority_of_secret() const {
     const kms::OpenKit& kit = identity_.keys.opened;
-    const auto* const newest = current_authority(kit, previous_ca());
-    if (newest == nullptr || previous_ca().empty()) return newest;
-    const auto agrees = [&](const kms::RecoveryKit& copy) {
-      return copy.record.public_key != identity_.keys.kit.record.public_key ||
-             copy.has_authority(newest->cert_pem());
-    };
-    if (is_lost_file(config_.ca_file) && std::ranges::all_of(load_kit_copies(config_, {}), agrees))
-      return newest;
+    std::vector<kms::RecoveryKit> copies = load_kit_copies(config_, {});
+    std::erase_if(copies, [this](const kms::RecoveryKit& copy) {
+      return copy.record.public_key != identity_.keys.kit.record.public_key;
+    });
+    const bool has_own_ca = !is_lost_file(config_.ca_file);
+    const auto* const newest = has_own_ca ? nullptr : current_authority(kit, previous_ca());
     for (const crypto::CertificateAuthority& each : kit.authorities) {
-      if (crypto::is_signed_by(each.cert_pem(), previous_ca())) return &each;
+      if (&each != newest && !crypto::is_signed_by(each.cert_pem(), previous_ca())) continue;
+      const auto votes = std::ranges::count_if(copies, [&each](const kms::RecoveryKit& copy) {
+        return copy.has_authority(each.cert_pem());
+      });
+      if (has_own_ca || copies.empty() || 2 * votes > std::ssize(copies)) return &each;
     }
     return nullptr;
   }

@@ -208,7 +208,7 @@ TEST_F(AdoptionTest, only_the_current_secret_restores_the_ca_and_the_keys) {
   EXPECT_EQ(load_keyring_file(at("etc/keyring")).value().entries.size(), 1U);
 }
 
-TEST_F(AdoptionTest, a_newer_ca_counts_only_if_all_kits_have_it) {
+TEST_F(AdoptionTest, a_newer_ca_counts_only_if_most_kits_have_it) {
   const auto secret = new_secret(config_.cluster_id);
   options_.recovery_key = secret;
   kms::RecoveryKit kit = kit_for(secret);
@@ -219,6 +219,11 @@ TEST_F(AdoptionTest, a_newer_ca_counts_only_if_all_kits_have_it) {
   kit.add(item);
   std::ofstream{at("b/metadata/node/recovery.kit")} << kms::encode_kit(kit);
   EXPECT_EQ(plan_adoption(options_).value().files->contents.at("ca.pem"), text("backup/ca.pem"));
+  files_.contents["ca.pem"] = newer.cert_pem();
+  save();
+  expect_rejection("disagree about the current CA");
+  files_.contents["ca.pem"] = text("backup/ca.pem");
+  save();
   std::ofstream{at("a/metadata/node/recovery.kit")} << kms::encode_kit(kit);
   EXPECT_EQ(plan_adoption(options_).value().files->contents.at("ca.pem"), newer.cert_pem());
 }
