@@ -33,7 +33,7 @@ void Losses::add(const std::string& subject, const std::string& detail) {
 void Losses::add_version(const std::string& bucket, const std::string& key, const std::string& id,
                          const std::string& detail) {
   std::string subject = fmt::format("{:?}", bucket + "/" + key);
-  if (!id.empty() && id != "null") subject += ", version " + id;
+  if (!id.empty() && id != "null" && id != "unknown") subject += ", version " + id;
   const std::string cause = cause_of_loss(detail);
   ++count_;
   digest_ += digest_of_loss(subject + '\n' + cause);

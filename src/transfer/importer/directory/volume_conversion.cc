@@ -264,7 +264,10 @@ Task<Result<void>> VolumeConversion::convert_batch(Bucket* bucket, std::vector<I
   if (items.empty()) co_return Result<void>{};
   PREDA_ASSERT(options_.move != nullptr && files_.has_value());
   PREDA_CO_CHECK(co_await options_.move->wait_for_parity());
-  for (Item& item : items) item.task.action = copy::Action::verify;
+  for (Item& item : items) {
+    item.task.action = copy::Action::verify;
+    item.task.argument = "read-back";
+  }
   PREDA_CO_CHECK(co_await run_tasks(bucket, copy::Action::verify, &items));
   std::vector<std::string> verified;
   for (const Item& item : items) {

@@ -135,7 +135,8 @@ copy::TaskFunction select_task(const copy::VersionTask& task) {
     case copy::Action::mark:
     case copy::Action::remove: return mark_or_remove;
     case copy::Action::check: return check_version;
-    case copy::Action::verify: return read_back;
+    // Unlike the plain action, a read-back can delete a damaged copy.
+    case copy::Action::verify: return task.argument == "read-back" ? read_back : nullptr;
     default: return nullptr;
   }
 }
