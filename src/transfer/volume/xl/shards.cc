@@ -150,10 +150,11 @@ class ShardedContent final : public Content {
   }
 
   Error too_few(const Part& part, std::size_t count, const Error& problem) const {
-    return make_error(ErrorCode::Corruption,
-                      fmt::format("part {} has {} of the {} intact shards that it needs{}. Add the "
-                                  "missing drives, or restore the object from a backup",
-                                  part.number, count, layout_.data_shards, problem.detail));
+    return make_error(
+        ErrorCode::Corruption,
+        fmt::format("part {} has {} of the {} intact shards that it needs{}. Mount "
+                    "all drives if any is missing, or restore the object from a backup",
+                    part.number, count, layout_.data_shards, problem.detail));
   }
 
   std::string path_;
