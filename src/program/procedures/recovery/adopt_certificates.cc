@@ -264,7 +264,7 @@ class CertificatePlanner {
       plan_.next_steps.push_back(fmt::format(
           "the previous operator stays valid until `predastore cert revoke {}`. If the lost disk "
           "had ca.key and may be in other hands, replace the CA",
-          person->name));
+          person->serial));
   }
 
   // Applies the checks of a self-renewal, which ignore only the expiry.
