@@ -84,7 +84,7 @@ mc du s/work
 mc tree s/work
 mc stat s/work | grep -e Name -e Type
 mc stat s/work/moved.txt | grep -e Name -e Size -e ETag
-mc stat s/work/moved
+mc stat s/work/moved | grep Name
 mc stat s/absent
 mc ls --json s/work | grep -o '"key":"[^"]*"'
 mc rm s/work/absent

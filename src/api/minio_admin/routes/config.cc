@@ -59,7 +59,11 @@ Task<Result<void>> set_config(const ClusterCall& context) {
   if (const auto origins = parse_cors_line(context.call.request.body)) {
     api::SetSharedSettings change;
     change.set.emplace_back("s3.default_cors_origins", *origins);
-    const admin::RouteMatch match = match_of(context, api::kSetSharedSettings);
+    admin::RouteMatch match = match_of(context, api::kSetSharedSettings);
+    // Unlike proxies and audit targets, CORS needs no certificate: root sets it for buckets too.
+    admin::Route for_root = *match.route;
+    for_root.options.sessions = admin::Sessions::root;
+    match.route = &for_root;
     const std::string request = encode_json(change);
     context.call.audit("settings", request);
     PREDA_CO_CHECK(co_await dispatch_admin(context, match, request));
