@@ -277,7 +277,7 @@ class Pages(ConsoleTest):
         link(page, "Overview").click()
         expect(heading(page, "Healthy")).to_be_visible()
         # The three drives are directories of one file system.
-        expect(page.locator(".health-tolerance")).to_contain_text(re.compile("None.*file system"))
+        expect(page.locator(".health-tolerance")).to_contain_text(re.compile("None.*share a disk"))
         stored = self.s3.get_object(Bucket="reports", Key="a.csv")
         self.assertEqual(stored["Body"].read(), b"1,2\n")
 
