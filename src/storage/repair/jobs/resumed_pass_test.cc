@@ -1,6 +1,7 @@
 // When a new leader may finish a job without repeating its pass.
 #include <gtest/gtest.h>
 
+#include "repair/jobs/empty_node.h"
 #include "repair/jobs/rebalancer.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/jobs/rs_migration.h"
@@ -90,7 +91,7 @@ TEST_F(ResumedPass, a_new_ring_repeats_the_pass_although_no_later_chunk_moves) {
   remove_fourth_node();
   ASSERT_TRUE(lead(progress, 1000));
   EXPECT_GT(control_->progress().items_done, 0U);
-  EXPECT_TRUE(run(meta().layouts_on(NodeId{4}, {}, 100, soon())).value().layouts.empty());
+  EXPECT_TRUE(run(check_node_is_empty(cluster_.env().clock, meta(), NodeId{4})));
 }
 
 TEST_F(ResumedPass, a_clean_migration_is_not_repeated) {
