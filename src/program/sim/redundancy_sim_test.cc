@@ -49,7 +49,6 @@ TEST_F(Redundancy, writes_during_an_outage_survive_a_second_failure_and_are_conv
   put_many("later");
   EXPECT_EQ(state().repair_pending, 0U);
   EXPECT_EQ(state().conversion_pending, 24U);
-  EXPECT_TRUE(run(meta().jobs(soon())).value().empty());
   replace_drive(1);
   cluster_->start(2);
   pass(3s);
@@ -59,6 +58,16 @@ TEST_F(Redundancy, writes_during_an_outage_survive_a_second_failure_and_are_conv
   EXPECT_TRUE(holds_within(60s, [this] { return count_unreferenced() == 0; }));
   EXPECT_EQ(state().conversion_pending, 0U);
   EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(Redundancy, no_conversion_starts_during_a_known_outage) {
+  start_with_bucket(3);
+  kill(2);
+  pass(5s);  // the leader caches which nodes are up
+  put_each_form("b", "during");
+  pass(5s);
+  EXPECT_GT(state().conversion_pending, 0U);
+  EXPECT_TRUE(run(meta().jobs(soon())).value().empty());
 }
 
 TEST_F(Redundancy, a_narrowed_write_does_not_make_a_readable_cluster_unavailable) {
