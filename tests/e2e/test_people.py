@@ -156,7 +156,9 @@ class People(PeopleTest):
             self.enterContext(mock.patch(f"{module}.datetime", signer))
 
         def move_to(day: int) -> None:
-            self.start(LD_PRELOAD=library, CLOCK_SHIFT_SECONDS=day * DAY)
+            days = self.base / f"days{day}"
+            days.write_bytes(bytes(day))
+            self.start(LD_PRELOAD=library, SHIFTED_CLOCK=days)
             signer.datetime.utcnow.return_value = datetime.datetime.fromtimestamp(
                 time.time() + day * DAY, datetime.UTC
             )
