@@ -5,11 +5,14 @@ import os
 import re
 import shutil
 import unittest
+from unittest import mock
 
 import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
 from lost_metadata import run_restore, wait_for_recovery_point
+
+SECRET = "0123456789abcdef" * 2
 
 
 @unittest.skipIf(os.geteuid() != 0, "the fixed ports need a network namespace")
@@ -33,7 +36,9 @@ class Addresses(DeclaredServerTest):
             }
             if self.has_peer_list:
                 variables["PREDASTORE_PEERS"] = ",".join(self.hosts.values())
-                variables["PREDASTORE_CLUSTER_SECRET"] = "0123456789abcdef" * 2
+                variables["PREDASTORE_CLUSTER_SECRET"] = SECRET
+            elif len(self.hosts) > 1:  # The volumes of former peers are encrypted.
+                variables["PREDASTORE_RECOVERY_SECRET"] = SECRET
             command = [BINARY, "server", f"v{number}"]
             self.servers[number] = self.spawn(command, variables, f"v{number}")
 
@@ -45,7 +50,8 @@ class Addresses(DeclaredServerTest):
         return f"http://{self.hosts[number]}:9000"
 
     def run_admin(self, *words):
-        return self.execute([BINARY, *words, "--config", self.config(len(self.hosts))], {})
+        command = [BINARY, *words, "--config", self.config(len(self.hosts))]
+        return self.execute(command, {"PREDASTORE_RECOVERY_SECRET": SECRET})
 
     def run_at(self, *last_bytes):
         """Restarts all nodes at these addresses, and reads and writes through each."""
@@ -102,6 +108,7 @@ class Addresses(DeclaredServerTest):
         kill(self.servers.pop(4))
         self.wait_for("another node responds", lambda: self.run_admin("key", "ls").returncode == 0)
 
+    @mock.patch.dict(os.environ, PREDASTORE_CLUSTER_SECRET=SECRET)
     def test_a_restore_finds_members_that_no_local_file_names(self):
         self.run_at(11, 12, 13)
         wait_for_recovery_point(self.expect_status)
@@ -122,6 +129,7 @@ class Addresses(DeclaredServerTest):
         self.assertEqual(run_restore(self.config(1), "--yes").returncode, 0)
         self.run_at(11, 12, 13)
 
+    @mock.patch.dict(os.environ, PREDASTORE_CLUSTER_SECRET=SECRET)
     def test_a_restore_names_a_stopped_member_that_only_the_checkpoint_has(self):
         self.run_at(11, 12)
         wait_for_recovery_point(self.expect_status)
