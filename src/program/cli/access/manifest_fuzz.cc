@@ -7,8 +7,8 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;
   const std::string text{reinterpret_cast<const char*>(data), size};
-  (void)cli::admin::policy_from_grants({.read_write = {"bucket/" + text.substr(0, 64)}});
-  (void)cli::admin::describe_policy(text);
+  (void)admin::policy_from_grants({.read_write = {"bucket/" + text.substr(0, 64)}});
+  (void)admin::describe_policy(text);
   const auto expiry = cli::parse_expiry(text, 1000);
   PREDA_ASSERT(!expiry || *expiry > 1000 || text == "never");
 

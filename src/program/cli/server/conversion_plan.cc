@@ -24,7 +24,7 @@ constexpr const char* kSingleDriveFormat =
 // Whether this is a single drive with objects but no .minio.sys, as `cp -r data/*` leaves it.
 bool has_only_buckets(const std::vector<std::string>& volumes) {
   namespace fs = std::filesystem;
-  constexpr int kEntriesMax = 10'000;
+  constexpr int kProbedEntriesMax = 10'000;
   if (volumes.size() != 1) return false;
   if (importer::is_minio_drive(volumes.front()) &&
       !drives::is_unused(volumes.front() + "/" + features::kMinioSystemDirectory,
@@ -33,7 +33,7 @@ bool has_only_buckets(const std::vector<std::string>& volumes) {
   std::error_code error;
   fs::recursive_directory_iterator entry{volumes.front(),
                                          fs::directory_options::skip_permission_denied, error};
-  for (int i = 0; !error && entry != fs::end(entry) && i < kEntriesMax; ++i) {
+  for (int i = 0; !error && entry != fs::end(entry) && i < kProbedEntriesMax; ++i) {
     const std::string name = entry->path().filename();
     if (entry.depth() >= 2 && name == "xl.meta") return true;
     if (entry.depth() == 0 && (!is_bucket_name(name) || importer::is_minio_drive(entry->path())))
