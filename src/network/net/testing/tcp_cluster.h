@@ -130,7 +130,8 @@ class TcpCluster final : public TransportWorld {
   bool eventually(const std::function<bool()>& condition) {
     Clock& clock = host_.loop.clock();
     const Instant deadline = clock.now() + 60s;
-    while (!condition() && clock.now() < deadline) run(sleep_for(clock, 1ms));
+    // Tests call this inside a handler, whose posts only a nested poll() can see.
+    while (!condition() && clock.now() < deadline) loop().io().poll();
     return condition();
   }
   // The TCP lane dials only peers that QUIC is connected to.
