@@ -159,7 +159,7 @@ class Kubernetes(unittest.TestCase):
 
     def test_the_cluster_secret_is_replaced(self):
         self.install()
-        self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB),
+        self.ledger.put(self.client(), "first", "0", harness.Pattern(1, harness.MIB),
                         ServerSideEncryption="AES256")
         with self.traffic():
             self.follow("Replace the cluster secret")

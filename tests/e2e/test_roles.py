@@ -127,8 +127,15 @@ class Roles(harness.ClusterTest):
         self.assertIn("laptop", run("cert", "revoke", "laptop", *directory).stdout)
         harness.wait_for("the operator is rejected", lambda: status() == 403)
         command = ["env", f"PREDASTORE_OPERATOR={self.keys}/laptop.pem", harness.BINARY, "status"]
-        harness.wait_for("the status names the cause", lambda: b"was revoked" in subprocess.run(
-            [*command, *directory], capture_output=True, timeout=120, check=False).stdout)
+
+        def denial():
+            done = subprocess.run(
+                [*command, *directory], capture_output=True, text=True, timeout=120, check=False)
+            return "was revoked" in done.stdout and done
+        done = harness.wait_for("the status names the cause", denial)
+        self.assertEqual(done.returncode, 11)
+        self.assertIn("UNKNOWN  a certificate was rejected", done.stdout)
+        self.assertNotRegex(done.stdout, "UNAVAILABLE|DOWN")
 
     def shorten(self, path):
         """A certificate for the same node and key, with ten days left."""

@@ -234,12 +234,18 @@ int exit_code_of(const std::string& state) {
   return state == "degraded" ? kExitDegraded : kExitUnavailable;
 }
 
+struct StatusDenial {
+  bool denied = false;  // a certificate was rejected
+};
+BOOST_DESCRIBE_STRUCT(StatusDenial, (), (denied))
+
 // What scripts get when no node answers: the same keys, nothing claimed.
 std::string nobody_answers(const node::Config& config, const StatusAnswer& answer) {
   SilentStatus silent{.reasons = answer.problems, .answered = false};
   for (const node::NodeEntry& entry : config.nodes)
     silent.nodes.push_back(
         {entry.name, "down", entry.cluster_address, entry.s3_address, entry.admin_address});
+  if (answer.is_denied) return patch_json(encode_json(silent), StatusDenial{true});
   return encode_json(silent);
 }
 
@@ -330,6 +336,11 @@ std::string status_text(const std::string& text) {
   api::Status all;
   if (!decode_json(text, all, {.filter = printable}))
     return "the admin API returned invalid JSON\n";
+  if (decode_response<StatusDenial>(text).denied)
+    return "cluster  UNKNOWN  a certificate was rejected, so no node has reported the state\n" +
+           check_lines(all) +
+           "  next   Check the certificates with `predastore cert show`, or select another one\n"
+           "         with PREDASTORE_OPERATOR.\n";
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
   const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
                      : all.readable ? "all data readable"
