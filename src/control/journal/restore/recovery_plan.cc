@@ -294,8 +294,7 @@ Result<RecoveryPlan> plan_from_journal(const Sources& sources, const NodeMetadat
         fmt::format("the drives prove changes up to {}, but cannot restore them: {}. To continue "
                     "with {}, run `predastore recover --accept-loss` on that node",
                     describe_entry(*missing),
-                    restore ? "too few drives have them. If drives or nodes are missing, bring "
-                              "them back"
+                    restore ? std::string{"too few drives have them. "} + kFindDrives
                             : "`meta restore --from-drives` reports: " + restore.error().detail,
                     describe_replica(*newest)));
   if (!restore)

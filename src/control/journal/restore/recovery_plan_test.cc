@@ -106,7 +106,15 @@ TEST_F(RecoveryChoice, a_single_fragment_proves_a_loss) {
   set_replica(1, 20);
   add_segment(21, 25, 1);
   EXPECT_THAT(plan().error().detail, HasSubstr("prove changes up to entry 25"));
+  EXPECT_THAT(plan().error().detail, HasSubstr("--drive DIR"));
   EXPECT_EQ(plan(true).value().step, RecoveryStep::recover);
+}
+
+TEST_F(RecoveryChoice, a_gap_names_the_drives_of_other_nodes_before_the_loss) {
+  add_segment(21, 25, 1);
+  add_segment(26, 30, 1);
+  EXPECT_THAT(plan().error().detail,
+              ::testing::ContainsRegex("--drive DIR.*meta restore --from-drives --until 21"));
 }
 
 TEST_F(RecoveryChoice, the_operator_chooses_between_diverged_sources) {

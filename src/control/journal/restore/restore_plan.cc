@@ -11,8 +11,6 @@
 namespace predastore::journal {
 namespace {
 
-constexpr const char* kFindDrives = "If drives or nodes are missing, bring them back";
-
 std::string time_of(const PieceName& name) {
   return utc_text(WallTime{std::chrono::milliseconds{static_cast<std::int64_t>(name.time_ms)}}) +
          " UTC";
@@ -99,7 +97,8 @@ Result<void> check_end(const Catalog& catalog, const PieceName& end,
         ErrorCode::Corruption,
         fmt::format(
             "the journal has a gap after entry {} ({}), and continues to entry {} ({}): {}. {}. To "
-            "accept the loss of all changes from the gap on, pass --until {}",
+            "accept the loss of all changes from the gap on, run `meta restore --from-drives "
+            "--until {}`",
             end.last, time_of(end), evidence->last, time_of(*evidence), defect, kFindDrives,
             end.last + 1));
   if (following != nullptr)

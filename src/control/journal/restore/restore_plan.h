@@ -8,6 +8,11 @@
 
 namespace predastore::journal {
 
+// The remedy for an incomplete journal that loses nothing.
+inline constexpr const char* kFindDrives =
+    "If drives or nodes are missing, bring them back. If a node cannot run, attach its drives to "
+    "this machine, and pass each to `predastore meta restore --from-drives --drive DIR`";
+
 struct RestoreTarget {
   std::optional<HistoryId> history{};    // none: the newest
   std::optional<std::uint64_t> until{};  // the first entry to omit
