@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <optional>
-#include <thread>
 #include <vector>
 
 #include "cli/commands.h"
@@ -23,7 +22,6 @@
 #include "drives/drive_sections.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
-#include "drives/self_restart.h"
 #include "env/config_files.h"
 #include "env/text_file.h"
 #include "kms/recovery/kit.h"
@@ -220,8 +218,6 @@ int exit_code_of(const Error& error) {
 }  // namespace
 
 int serve_directories(const ServerSettings& settings, const std::string& log_file) {
-  // The kernel closes the files of the previous io_uring instances in the background.
-  if (drives::inherit_drive_keys()) std::this_thread::sleep_for(std::chrono::seconds{2});
   auto config = prepare_node(settings);
   if (!config) return fail(exit_code_of(config.error()), config.error().detail);
   declare_bucket_directories(settings, *config);

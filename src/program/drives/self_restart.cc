@@ -56,7 +56,7 @@ void restart_with_drive_keys(const node::Config& config) {
   ::execv(kOwnProgram, arguments.data());
 }
 
-bool inherit_drive_keys() {
+void inherit_drive_keys() {
   const std::string target = std::string{"/memfd:"} + kInheritedKeysName + " (deleted)";
   for (const int number : list_own_descriptors()) {
     const std::string path = kOwnDescriptors + std::to_string(number);
@@ -66,9 +66,7 @@ bool inherit_drive_keys() {
     const auto keys = load_text(path);
     for (const crypto::Secret& key : crypto::split_keys(keys ? *keys : ""))
       crypto::process_bundle_keys().add(key);
-    return true;
   }
-  return false;
 }
 
 }  // namespace predastore::drives

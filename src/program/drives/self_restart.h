@@ -8,7 +8,7 @@ namespace predastore::drives {
 
 // Returns if the node does not need this, or if it fails.
 void restart_with_drive_keys(const node::Config& config);
-// False unless this process is such a restart.
-bool inherit_drive_keys();
+// Does nothing unless this process is such a restart.
+void inherit_drive_keys();
 
 }  // namespace predastore::drives

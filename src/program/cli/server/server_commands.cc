@@ -13,6 +13,7 @@
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
 #include "cli/server_directory.h"
+#include "drives/self_restart.h"
 #include "node/process_end.h"
 #include "telemetry/log.h"
 
@@ -21,6 +22,7 @@ namespace {
 
 int start_server_process(const ServerFlags& flags) {
   node::end_at_once_on_signals();  // PID 1 would ignore SIGTERM while it waits for peers
+  drives::inherit_drive_keys();
   std::array<char, 256> hostname{};
   (void)::gethostname(hostname.data(), hostname.size() - 1);
   Variables variables = Variables::of_process();
