@@ -140,6 +140,8 @@ class SecretTest(AdoptionTest):
         machines = self.machines
         machines.run(1, "secret", "create", "secret")
         machines.run(1, "secret", "confirm", "secret")
+        harness.wait_for("all drives use the secret",
+                         lambda: not machines.problems(code="recovery_incomplete"))
         secret = machines.path(1, "secret").read_text().strip()
         cluster = machines.wait_healthy()["cluster_id"]
         machines.run(1, "cert", "init", "--ca", "new", "--cluster-id", cluster)

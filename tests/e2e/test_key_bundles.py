@@ -87,6 +87,7 @@ class KeyBundles(DeclaredServerTest):
         self.start("abc", {})
         self.confirm()
         self.wait_encrypted()
+        self.wait_for_status_text("any 1 drive;")
         kill(self.server)
         subprocess.run(["mount", "-oremount,ro", self.base / "b"], check=True)
         self.start("abc", {})
@@ -154,6 +155,7 @@ class KeyBundles(DeclaredServerTest):
         self.ledger.verify(self.s3)
 
     def recover_from_the_last_drive(self):
+        self.wait_for_status_text("any 1 drive;")
         kill(self.server)
         self.mount("a")
         self.mount("b")

@@ -82,6 +82,7 @@ class Peers(test_peers.PodTest):
         self.write_objects()
         self.wait_for_status(state="healthy", failures_left=1)
         self.ids = self.node_ids()
+        self.wait_for("the secret is confirmed", (self.base / "volume-1/recovery.kit").exists)
         self.wait_for("all use the secret", lambda: not self.problems(code="recovery_incomplete"))
 
     def run_on(self, i: int, line: str) -> None:

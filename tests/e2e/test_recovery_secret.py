@@ -135,11 +135,12 @@ class OneMachine(OneServerTest):
 class ThreeNodes(JoinedClusterTest):
     def test_a_node_that_misses_the_proof_is_reported_until_its_drive_is_encrypted(self):
         cluster = self.cluster
+        copy = cluster.dir / "n3/data/drives/0/metadata/node/secrets.seal"
+        harness.wait_for("the drive has the sealing key", lambda: keys_in(copy))
         cluster.kill(3)
         cluster.wait_for_status(state="degraded")
         confirm_secret(cluster.run_admin, cluster.base / "secret")
         cluster.wait_for_problem("drives of n3 do", code="recovery_incomplete")
-        copy = cluster.dir / "n3/data/drives/0/metadata/node/secrets.seal"
         self.assertTrue(keys_in(copy))
         cluster.start(3)
         cluster.wait_for_status(lambda status: not key_problems(status), state="healthy")
