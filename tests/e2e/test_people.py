@@ -2,6 +2,7 @@
 """Single sign-on for people: unusual claims, the lifetime of keys, and MinIO's variables."""
 
 import datetime
+import hashlib
 import pathlib
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from typing import Any
 from unittest import mock
 
 import harness
+import minio_identities as minio
 from console_client import Browser, Response, fetch, query
 from iam_clients import outcome
 from minio_admin_clients import AdminClient
@@ -189,7 +191,7 @@ class MinioVariables(PeopleTest):
 
     def test_the_claim_names_policies_and_sts_needs_no_role(self) -> None:
         self.start_with(SCOPES="openid,minio")
-        old = {"policy": "unknown, readwrite", "iat": int(time.time()) - 100}
+        old = {"policy": "diagnostics, readwrite,", "iat": int(time.time()) - 100}
         session = xml_fields(self.exchange(old))
         self.assertEqual(self.exchange({}).status, 403)
         for wrong in ({"aud": "other"}, {"iss": "https://other.test"}):
@@ -207,14 +209,39 @@ class MinioVariables(PeopleTest):
         self.assertEqual(self.exchange(old).status, 403)
         self.assertEqual(self.write(session), DENIED)
 
+    def test_neither_a_tag_nor_a_later_policy_changes_what_a_claim_grants(self) -> None:
+        self.start_with()
+        tags = [{"Key": "minio-name", "Value": "readonly"}]
+        substitute = "readonly-" + hashlib.sha256(b"readonly").hexdigest()[:8]
+        for name, effect, claim in (
+            (substitute, "Allow", "readonly"),
+            ("frozen", "Deny", "readwrite,frozen"),
+        ):
+            document = policy(statement(effect, "s3:PutObject"))
+            self.iam.create_policy(PolicyName=name, PolicyDocument=document, Tags=tags)
+            self.assertEqual(self.write(xml_fields(self.exchange({"policy": claim}))), DENIED)
+
+    def test_a_missing_policy_rejects_a_sign_in_unless_a_group_stands_in(self) -> None:
+        self.start_with()
+        key = xml_fields(self.sign_in(policy="readwrite").iam("CreateAccessKey"))
+        self.assertEqual(self.exchange({"sub": "bob", "policy": "readwrite,frozen"}).status, 403)
+        self.expect_rejection("might deny access: frozen.", policy="readwrite,frozen")
+        self.assertEqual(self.write(key), DENIED)
+        self.cli("group", "create", "staff", "--sso-group", "staff")
+        self.sign_in(policy="readwrite,staff")
+        self.expect_rejection("might deny access: ReadOnly.", policy="ReadOnly,staff")
+        self.cli("group", "create", "others", "--sso-group", "*")
+        self.expect_rejection("no policy grants", policy="frozen")
+        name = self.sign_in(policy="readwrite,frozen").user["name"]
+        self.assertEqual(self.write(key), "ok")
+        self.assertEqual(self.query("user", "show", name)["groups"], ["others"])
+
     def test_a_renamed_policy_still_denies_and_an_altered_name_is_unique(self) -> None:
         self.start_with(ROLE_POLICY="readwrite,deny:data")
         self.expect_rejection("does not exist")
-        self.iam.create_policy(
-            PolicyName="deny-data",
-            PolicyDocument=policy(statement("Deny", "s3:PutObject")),
-            Tags=[{"Key": "minio-name", "Value": "deny:data"}],
-        )
+        denial = minio.policy(statement("Deny", ["s3:PutObject"], ["arn:aws:s3:::*"]))
+        export = minio.write_export(self.base / "iam.zip", policies={"deny:data": denial})
+        self.cli("import", "iam", export)
         self.assertEqual(self.write(xml_fields(self.exchange({}))), DENIED)
         for name, expected in ("a b", "^a-b-[0-9a-f]{8}$"), ("a-b", "^a-b$"):
             self.assertRegex(self.sign_in(sub=name, preferred_username=name).user["name"], expected)

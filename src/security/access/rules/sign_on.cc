@@ -10,6 +10,8 @@
 
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
+#include "base/text.h"
+#include "digest/hash.h"
 
 namespace predastore::access {
 namespace {
@@ -18,6 +20,8 @@ constexpr std::int64_t kSignOnDayMs = 86'400'000;
 constexpr std::uint32_t kKeyDaysDefault = 30;
 constexpr std::uint32_t kKeyDaysMax = 3650;
 constexpr std::size_t kShownClaimValuesMax = 20;
+// The mapping of a group that stands in for claimed policies that do not exist.
+constexpr std::string_view kOtherClaimValues = "*";
 
 Result<void> check_sign_on_level(const AccessState& state) {
   if (state.feature_level() >= feature::kSingleSignOn) return {};
@@ -59,6 +63,16 @@ Error denied_sign_in(std::string reason) {
   return make_error(ErrorCode::Unauthorized, std::move(reason));
 }
 
+std::string claim_values_text(const std::vector<std::string>& values) {
+  std::vector<std::string> shown;
+  for (const std::string& value : values) {
+    if (shown.size() < kShownClaimValuesMax) shown.push_back(fmt::format("{:.100}", value));
+  }
+  if (shown.size() < values.size())
+    shown.push_back(fmt::format("and {} more", values.size() - shown.size()));
+  return fmt::to_string(fmt::join(shown, ", "));
+}
+
 class PersonSignIn {
  public:
   PersonSignIn(Transaction& transaction, const Entity& provider, const PersonClaims& claims)
@@ -85,34 +99,56 @@ class PersonSignIn {
   }
 
  private:
+  bool is_usable(const Record* record) const {
+    return record->is_mirrored() == provider_.is_mirrored();
+  }
+
   void find_grants() {
     const std::set<std::string> values{claims_.values.begin(), claims_.values.end()};
-    const auto is_usable = [this](const Record* record) {
-      return record->is_mirrored() == provider_.is_mirrored();
-    };
+    // MinIO's built-in policy `diagnostics` has no equivalent, and denies nothing.
+    std::set<std::string> known{"", "diagnostics"};
+    std::set<std::string> fallback_groups;
     for (const Record* group : list_entities(state_, Entity::GROUP, provider_.account())) {
       const std::string& value = group->entity().sso_group();
-      if (!value.empty() && values.contains(value) && is_usable(group))
-        groups_.insert(group->entity().id());
+      if (value.empty() || !is_usable(group)) continue;
+      if (value == kOtherClaimValues) fallback_groups.insert(group->entity().id());
+      if (!values.contains(value)) continue;
+      groups_.insert(group->entity().id());
+      if (settings_.role_policies().empty()) known.insert(value);
     }
     if (!is_from_minio(settings_)) return;
     const Strings& fixed = settings_.role_policies();
     std::set<std::string> wanted{fixed.begin(), fixed.end()};
     if (fixed.empty()) wanted = values;
-    std::set<std::string> missing = wanted;
-    for (const Record* managed : list_entities(state_, Entity::POLICY, provider_.account())) {
-      // An import may have renamed the policy.
-      const pb::NamedText* original = find_named(managed->entity().tags(), "minio-name");
-      const std::string& name = original != nullptr ? original->text() : managed->entity().name();
-      if (!wanted.contains(name) || !is_usable(managed)) continue;
-      policies_.insert(managed->entity().id());
-      missing.erase(name);
+    for (const std::string& name : wanted) {
+      if (const Entity* managed = find_policy(name))
+        policies_.insert(managed->id());
+      else if (!known.contains(name))
+        missing_.push_back(name);
     }
-    // A missing policy may have had a Deny. A claim often has other values, which MinIO ignores
-    // too.
-    if (fixed.empty() || missing.empty()) return;
+    if (missing_.empty()) return;
+    if (fixed.empty() && !fallback_groups.empty()) {
+      missing_.clear();
+      if (!groups_.empty() || !policies_.empty()) groups_.merge(fallback_groups);
+      return;
+    }
+    // A missing policy may have had a Deny, for example one that an import has skipped.
     groups_.clear();
     policies_.clear();
+  }
+
+  // Tags do not count, and the older policy wins, so that neither iam:TagPolicy nor
+  // iam:CreatePolicy can change what a name refers to.
+  const Entity* find_policy(const std::string& claimed) const {
+    const Entity* oldest = nullptr;
+    for (const std::string& name : {claimed, substitute_name(Entity::POLICY, claimed)}) {
+      const auto found = get_entity(state_, Entity::POLICY, provider_.account(), name);
+      if (!found || !is_usable(*found)) continue;
+      const Entity& managed = (*found)->entity();
+      if (managed.name() != name) continue;  // MinIO's names are case-sensitive
+      if (oldest == nullptr || managed.created_ms() < oldest->created_ms()) oldest = &managed;
+    }
+    return oldest;
   }
 
   const Entity* find_user() const {
@@ -167,15 +203,15 @@ class PersonSignIn {
           "the provider sent no value of the claim \"{}\" for {}. Ask an "
           "administrator to check your groups and the requested scopes",
           settings_.claim(), claims_.name);
-    std::vector<std::string> shown;
-    for (const std::string& value : claims_.values) {
-      if (shown.size() < kShownClaimValuesMax) shown.push_back(fmt::format("{:.100}", value));
-    }
-    if (shown.size() < claims_.values.size())
-      shown.push_back(fmt::format("and {} more", claims_.values.size() - shown.size()));
+    if (!missing_.empty())
+      return fmt::format(
+          "the claim \"{}\" names policies that do not exist, and that might deny access: {}. Ask "
+          "an administrator to create them, or to accept such values with `predastore group create "
+          "others --sso-group '*'`",
+          settings_.claim(), claim_values_text(missing_));
     return fmt::format("no {} grants access to {}. Ask an administrator. The provider sent: {}",
                        is_from_minio(settings_) ? "policy" : "group", claims_.name,
-                       fmt::join(shown, ", "));
+                       claim_values_text(claims_.values));
   }
 
   // A sign-in that writes nothing.
@@ -231,6 +267,7 @@ class PersonSignIn {
   const PersonClaims& claims_;
   std::set<std::string> groups_;  // the ids that the claims grant
   std::set<std::string> policies_;
+  std::vector<std::string> missing_;  // the names of policies
 };
 
 }  // namespace
@@ -321,6 +358,15 @@ std::int64_t access_end_ms(const AccessState& state, const pb::Person& person) {
 
 bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now_ms) {
   return user.has_person() && access_end_ms(state, user.person()) <= now_ms;
+}
+
+std::string substitute_name(Entity::Kind kind, const std::string& name) {
+  constexpr std::size_t kNameHashBytes = 4;
+  const NameRule& rule = entity_name_rule(kind);
+  const std::string suffix = "-" + to_hex(as_bytes(digest::sha256(name).substr(0, kNameHashBytes)));
+  std::string local = name.substr(0, rule.length_max - suffix.size());
+  std::ranges::replace_if(local, [&](char c) { return !rule.accepts({&c, 1}); }, '_');
+  return local + suffix;
 }
 
 Result<SignInOutcome> sign_in_person(Transaction& transaction, const PersonClaims& claims) {

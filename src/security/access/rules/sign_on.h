@@ -30,6 +30,9 @@ std::int64_t access_end_ms(const AccessState& state, const pb::Person& person);
 // False for a user that is not a person.
 bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now_ms);
 
+// The name that an import gives to an entity that cannot keep its name from MinIO.
+std::string substitute_name(Entity::Kind kind, const std::string& name);
+
 // What a provider has asserted.
 struct PersonClaims {
   std::string provider_id{};

@@ -10,14 +10,12 @@
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
 #include "access/rules/revoked_secrets.h"
-#include "base/text.h"
+#include "access/rules/sign_on.h"
 #include "copy/policy/stored_translation.h"
 #include "digest/hash.h"
 
 namespace predastore::importer {
 namespace {
-
-constexpr std::size_t kNameHashBytes = 4;
 
 std::string_view minio_name_of(const access::Entity& entity) {
   const access::pb::NamedText* tag = access::find_named(entity.tags(), kMinioNameTag);
@@ -76,11 +74,7 @@ std::string IamNames::local_name(const std::string& name) const {
   const bool is_reserved =
       kind_ == access::Entity::POLICY && std::ranges::any_of(access::aws_policies(), is_namesake);
   if (rule.accepts(name) && !is_ambiguous && !is_reserved) return name;
-
-  const std::string suffix = "-" + to_hex(as_bytes(digest::sha256(name).substr(0, kNameHashBytes)));
-  std::string local = name.substr(0, rule.length_max - suffix.size());
-  std::ranges::replace_if(local, [&](char c) { return !rule.accepts({&c, 1}); }, '_');
-  return local + suffix;
+  return access::substitute_name(kind_, name);
 }
 
 IamRecords::IamRecords(access::Transaction& transaction, std::vector<std::string> restored)
