@@ -91,6 +91,11 @@ class People(PeopleTest):
         self.assertEqual(self.ann.s3("GET", bucket="data").status, 401)
         self.expect_rejection('no value of the claim "groups"')
 
+        # Ann can end her suspension herself, so a revocation must still name her keys.
+        helpdesk = self.client("iam", self.user("helpdesk", statement("Allow", "iam:*")))
+        derived = helpdesk.create_access_key(UserName="ann")["AccessKey"]["AccessKeyId"]
+        self.assertIn(derived, self.cli("user", "disable", "helpdesk").stderr)
+
     def test_a_user_belongs_to_its_subject_and_never_to_a_name(self) -> None:
         staff = {"groups": ["staff"]}
         self.assertEqual(self.sign_in(staff, preferred_username="new").user["name"], "ann")
@@ -172,7 +177,9 @@ class People(PeopleTest):
         move_to(31)
         with self.assertRaisesRegex(Exception, "AccessDenied.*must sign in"):
             self.client("s3", self.key).get_object(Bucket="data", Key="a")
+        self.assertRegex(self.cli("key", "ls").stdout, self.key["AccessKeyId"] + " +suspended")
         self.sign_in(groups="staff", exp=time.time() + 32 * DAY)
+        self.assertRegex(self.cli("key", "ls").stdout, self.key["AccessKeyId"] + " +enabled")
         self.assertEqual(self.write(self.key), "ok")
 
 

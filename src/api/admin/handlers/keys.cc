@@ -9,6 +9,7 @@
 #include "access/rules/derived_keys.h"
 #include "access/rules/key_users.h"
 #include "access/rules/keys.h"
+#include "access/rules/sign_on.h"
 #include "admin/access/requests.h"
 #include "telemetry/log.h"
 
@@ -32,7 +33,7 @@ void log_key_change(const char* event, const Call& call, std::string_view id) {
   telemetry::log_info(event, {{"access_key_id", id}, {"remote", call.caller.address}});
 }
 
-api::Key with_owner(const access::AccessState& state, const access::pb::AccessKey& key) {
+api::Key with_owner(const Call& call, const access::AccessState& state, const access::pb::AccessKey& key) {
   api::Key body{key.id(), key.is_enabled(), key.created_ms(), key.changed_ms(), key.description()};
   if (!state.is_enabled()) return body;
   if (const auto* account = state.find_account(key.account())) body.account = account->name;
@@ -40,7 +41,9 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
   body.has_policy = !key.policy().empty();
   if (!key.policy().empty()) body.policy = key.policy();
-  if (state.is_account_disabled(key.account()) || access::user_of(state, key).is_disabled())
+  const access::Entity& owner = access::user_of(state, key);
+  if (state.is_account_disabled(key.account()) || owner.is_disabled() ||
+      access::must_sign_in(state, owner, call.env.clock.wall_now().time_since_epoch().count()))
     body.owner_disabled = true;
   if (key.is_mirrored()) body.copied = true;
   if (key.has_origin()) body.created_by = key.origin().creator();
@@ -65,7 +68,7 @@ Task<Result<api::KeyList>> list_keys(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   api::KeyList list;
   for (const access::Record* record : state->list(access::records::kKeys))
-    list.keys.push_back(with_owner(*state, record->key()));
+    list.keys.push_back(with_owner(call, *state, record->key()));
   co_return co_await with_last_use(call, std::move(list));
 }
 
@@ -74,7 +77,7 @@ Task<Result<api::Key>> store_new_key(const Call& call, std::string id, api::Impo
   AccountEdit edit = [&](AccountEditor& editor) -> Result<void> {
     if (access::get_key(editor.state(), id)) return access::already_exists("access key", id);
     PREDA_TRY(const access::Record* record, editor.put_key(id, request));
-    created = with_owner(editor.state(), record->key());
+    created = with_owner(call, editor.state(), record->key());
     return {};
   };
   const std::string account = request.account.value_or(api::kFirstAccount);
@@ -104,7 +107,7 @@ Task<Result<api::Key>> change_key_permissions(const Call& call, api::KeyPermissi
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
     PREDA_CHECK(access::set_key_permissions(transaction, id, request.policy));
     PREDA_TRY(const access::Record* record, access::get_key(transaction.state(), id));
-    changed = with_owner(transaction.state(), record->key());
+    changed = with_owner(call, transaction.state(), record->key());
     return {};
   };
   PREDA_CO_CHECK(co_await edit_identities(call, std::move(edit)));
@@ -129,7 +132,7 @@ Task<Result<api::Key>> set_key_enabled(const Call& call, bool is_enabled) {
   const auto state = co_await call.identities.latest(call.deadline());
   if (!state) co_return body;
   if (const auto record = access::get_key(**state, key.id))
-    body.owner_disabled = with_owner(**state, (*record)->key()).owner_disabled;
+    body.owner_disabled = with_owner(call, **state, (*record)->key()).owner_disabled;
   co_return body;
 }
 Task<Result<api::Key>> enable_key(const Call& call) { return set_key_enabled(call, true); }
@@ -180,7 +183,7 @@ Task<Result<api::KeyList>> revoke_derived(const Call& call, api::Revocation requ
     disabled = {};
     for (const std::string& id : ids) {
       PREDA_TRY(const access::Record* record, access::get_key(transaction.state(), id));
-      disabled.keys.push_back(with_owner(transaction.state(), record->key()));
+      disabled.keys.push_back(with_owner(call, transaction.state(), record->key()));
     }
     return {};
   };
@@ -199,7 +202,7 @@ Task<Result<api::KeyList>> list_user_keys(const Call& call) {
                                                             owner->account.id, call.parameters[1]));
   api::KeyList list;
   for (const access::Record* key : access::keys_of(*state, owner->account.id, user->entity().id()))
-    list.keys.push_back(with_owner(*state, key->key()));
+    list.keys.push_back(with_owner(call, *state, key->key()));
   co_return co_await with_last_use(call, std::move(list));
 }
 

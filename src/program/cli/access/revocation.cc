@@ -15,12 +15,19 @@ std::string describe_derived_key(const api::Key& key) {
                      key.user.value_or("(root)"), key.created_by.value_or("-"));
 }
 
+// For a suspended key. True if in doubt.
+bool returns_with_sign_in(const AccessArguments& given, const api::Key& key) {
+  if (!key.account || !key.user) return false;
+  const auto owner = call_cluster(given.cluster, api::kGetUser, {*key.account, *key.user});
+  return owner.exit_code != kExitOk || (owner.body.person && owner.body.disabled != true);
+}
+
 void warn_of_derived_keys(const AccessArguments& given, const std::string& source_id) {
   const auto reply = call_cluster(given.cluster, api::kListKeys);
   if (reply.exit_code != kExitOk) fmt::print(stderr, "warning: failed to list the derived keys\n");
   for (const api::Key& key : reply.body.keys) {
     if (!key.derived_from || std::ranges::count(*key.derived_from, source_id) == 0) continue;
-    if (key.owner_disabled == true) continue;
+    if (key.owner_disabled == true && !returns_with_sign_in(given, key)) continue;
     if (!key.enabled || (key.expires_ms && *key.expires_ms <= wall_now_ms())) continue;
     fmt::print(
         stderr,
