@@ -137,6 +137,23 @@ class SafeChanges(OneServerTest):
         self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
         self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
 
+    def test_a_node_restarts_with_an_invalid_file_and_applies_its_correction(self):
+        file = self.write("[users.app]")
+        self.start(PREDASTORE_APPLY=file, PREDASTORE_BUCKETS="")
+        self.start(PREDASTORE_APPLY=self.write('[users.app]\ngroups = "no"'))
+        self.wait_for_problem("group no", code="apply_file")
+        self.start(PREDASTORE_APPLY=self.write("[buckets.data"))
+        self.wait_for_problem("toml:1:", code="apply_file")
+        self.stop()
+        file.unlink()
+        self.spawn([harness.BINARY, "server", "--config", self.config, "--apply", file], {})
+        self.wait_for_probe(1, "health")
+        self.wait_for_problem("apply.toml", code="apply_file")
+        self.assertEqual(self.s3.list_buckets()["Buckets"], [])
+        self.write("[buckets.data]")
+        self.wait_for("the bucket exists", lambda: self.s3.list_buckets()["Buckets"])
+        self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
+
     def test_a_file_declares_single_sign_on(self):
         self.start()
         text = '[groups.staff]\nsso_group = "people"\n[sso]\nclient_id = "storage"\n'

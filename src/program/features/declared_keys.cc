@@ -11,8 +11,7 @@ constexpr cluster::Advice kRevokedSecretAdvice{
     "restart."};
 constexpr cluster::Advice kApplyFileAdvice{
     "apply_file",
-    "Correct the file, and check it with `predastore apply FILE --dry-run`. A node does not start "
-    "with a malformed file."};
+    "Correct the file, and check it with `predastore apply FILE --dry-run`."};
 
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const auto state, co_await host->identities.latest(deadline));

@@ -44,10 +44,13 @@ Result<void> store_built_in_policies(access::Transaction& transaction) {
   return {};
 }
 
-Result<void> store_minio_sign_on(const node::MinioOpenId* declared,
+Result<void> store_minio_sign_on(const node::MinioOpenId* declared, bool is_file_unread,
                                  access::Transaction& transaction) {
   const access::Record* current = access::find_sign_on(transaction.state());
   if (current != nullptr && current->is_mirrored()) return {};
+  // The apply file takes precedence, and may declare the current provider.
+  if (is_file_unread && current != nullptr && !access::is_from_minio(current->entity().sign_on()))
+    return {};
   access::pb::SignOn settings = access::default_sign_on();
   if (current != nullptr) settings.set_key_days(current->entity().sign_on().key_days());
   settings.set_minio_config_url(declared->config_url);
@@ -79,7 +82,9 @@ class SignOnWatch final : public PeriodicTask {
   // The task repeats this after a failure, for example until an upgrade has finished.
   Task<void> declare() {
     if (!has_variables()) co_return;
-    access::Edit edit = std::bind_front(store_minio_sign_on, &config().startup.minio.openid);
+    const node::ApplyFile* file = config().startup.apply_file.get();
+    const bool is_file_unread = file != nullptr && !file->read_error.empty();
+    access::Edit edit = std::bind_front(store_minio_sign_on, &config().startup.minio.openid, is_file_unread);
     const auto stored = co_await host_.identities.change(
         std::move(edit), host_.env.clock.now() + kSignOnStoreTimeout);
     const std::string before = std::exchange(undeclared_, {});

@@ -25,6 +25,7 @@
 #include "model/bulk_transport.h"
 #include "procedures/host_check.h"
 #include "procedures/ranges.h"
+#include "procedures/start/node_directory.h"
 
 namespace predastore::cli {
 namespace {
@@ -130,7 +131,8 @@ std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path,
                                                     const Variables& variables,
                                                     const NamedValue& buckets,
                                                     node::ApplyFile::Content applied) {
-  if (!can_read_again(path)) return nullptr;
+  std::error_code ignored;
+  if (path.empty() || path == "-" || std::filesystem::is_other(path, ignored)) return nullptr;
   auto file = std::make_shared<node::ApplyFile>();
   file->applied = std::move(applied);
   file->load = [path, variables, buckets]() -> Result<node::ApplyFile::Content> {
@@ -142,19 +144,45 @@ std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path,
   return file;
 }
 
-Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Variables& variables) {
-  node::StartupOptions startup;
-  PREDA_CHECK(load_declared_key(variables, startup));
+bool is_node_restart(const ServerFlags& flags, const std::vector<std::string>& directories) {
+  if (flags.config_file.empty())
+    return std::ranges::any_of(directories, procedures::holds_node, procedures::node_directory_in);
+  const auto text = load_regular_input(flags.config_file);
+  if (!text) return false;
+  const node::ConfigCheck check = node::check_config(*text, flags.config_file);
+  std::error_code ignored;
+  return check.config && std::filesystem::exists(check.config->data_dir + "/meta", ignored);
+}
+
+// An invalid file stops only a new node. Any other applies nothing until the file is corrected,
+// not even the buckets of the variable, whose settings may be in the file.
+Result<void> load_declarations(const ServerFlags& flags, const std::vector<std::string>& directories,
+                               Variables& variables, node::StartupOptions& startup) {
   PREDA_TRY(const NamedValue buckets,
             variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
   admin::api::Manifest manifest;
-  if (!flags.apply_file.empty()) {
-    PREDA_TRY(manifest, load_manifest(flags.apply_file, variables));
-  }
-  PREDA_CHECK(add_declared_buckets(buckets, manifest));
+  const auto load = [&]() -> Result<void> {
+    if (!flags.apply_file.empty()) {
+      PREDA_TRY(manifest, load_manifest(flags.apply_file, variables));
+    }
+    return add_declared_buckets(buckets, manifest);
+  };
+  const Result<void> loaded = load();
+  if (!loaded) manifest = admin::api::Manifest{};
   if (!flags.apply_file.empty() || !manifest.buckets.empty())
     startup.manifest = std::make_shared<const admin::api::Manifest>(std::move(manifest));
   startup.apply_file = watched_apply_file(flags.apply_file, variables, buckets, startup.manifest);
+  if (loaded) return {};
+  if (startup.apply_file == nullptr || !is_node_restart(flags, directories)) return loaded.error();
+  const std::string& report = loaded.error().detail;
+  startup.apply_file->read_error = report.substr(0, report.find('\n'));
+  return {};
+}
+
+Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, const std::vector<std::string>& directories, Variables& variables) {
+  node::StartupOptions startup;
+  PREDA_CHECK(load_declared_key(variables, startup));
+  PREDA_CHECK(load_declarations(flags, directories, variables, startup));
   PREDA_TRY(const NamedValue metrics, variables.load({"PREDASTORE_METRICS_LISTEN"}));
   PREDA_TRY(const auto metrics_at, parse_listen(metrics));
   if (metrics_at) startup.metrics_address = metrics_at->to_string();
@@ -353,7 +381,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
     PREDA_CHECK(check_config_flags(flags));
     variables.discard("MINIO_");  // they belong to another server on this machine
   }
-  PREDA_TRY(settings.startup, load_startup_options(flags, variables));
+  PREDA_TRY(settings.startup, load_startup_options(flags, settings.directories, variables));
   settings.startup.minio.location_warning = location.warning;
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_pools(flags, variables, settings));

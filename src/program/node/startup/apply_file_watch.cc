@@ -65,7 +65,11 @@ ApplyFileWatch::ApplyFileWatch(Environment env, Node& node)
       node_(node),
       file_(*node.config().startup.apply_file),
       attempted_(encode_json(*file_.applied)),
-      retry_at_(env.clock.now() + kRejectedFileRetry) {}
+      retry_at_(env.clock.now() + kRejectedFileRetry) {
+  if (!file_.read_error.empty())
+    telemetry::log_error("failed to read the apply file; serving without it",
+                         {{"error", file_.read_error}});
+}
 
 Task<Result<void>> ApplyFileWatch::run_once() {
   const ApplyFile::Content first = co_await load();

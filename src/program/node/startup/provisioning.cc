@@ -9,6 +9,7 @@
 
 #include "access/access_keys.h"
 #include "access/rules/accounts.h"
+#include "access/rules/entities.h"
 #include "access/rules/keys.h"
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
@@ -59,6 +60,12 @@ Result<void> take_over_key(const RootKey* root, access::Transaction& transaction
   key.set_is_enabled(true);
   PREDA_CHECK(access::create_key(transaction, std::move(key)));
   return {};
+}
+
+bool has_named_users(const access::AccessState& state) {
+  return std::ranges::any_of(
+      access::list_entities(state, access::Entity::USER, state.first_account().id),
+      [](const access::Record* user) { return !user->entity().is_implicit(); });
 }
 
 void warn_revoked_secret(const std::string& key_id) {
@@ -249,7 +256,11 @@ class Provisioner {
     // A declared pool or scheme may need peers that have not joined yet.
     if (wanted_.peer_hosts.size() > 1 && admin::declares_storage(*wanted_.manifest))
       error.code = ErrorCode::Unavailable;
-    if (buckets.empty() && !spec) co_return error;
+    if (buckets.empty() && !spec) {
+      if (error.code != ErrorCode::InvalidArgument) co_return error;
+      PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+      if (!has_named_users(*state)) co_return error;
+    }
     if (wanted_.apply_file) wanted_.apply_file->apply_error = error.detail;
     telemetry::log_error("failed to apply the declared buckets and users; serving without them",
                          {{"error", error.detail}});
