@@ -154,6 +154,18 @@ class SafeChanges(OneServerTest):
         self.wait_for("the bucket exists", lambda: self.s3.list_buckets()["Buckets"])
         self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
 
+    def test_status_names_what_a_file_leaves_public(self):
+        grant = policy(statement("Allow", "s3:GetObject", "arn:aws:s3:::docs/a/*", Principal="*"))
+        site = '[buckets.site]\npublic = ["css"]\n'
+        text = '[buckets.data]\npublic = ["img"]\n[buckets.gone]\npublic = true\n'
+        self.start(PREDASTORE_APPLY=self.write(f"{site}{text}[buckets.docs]\npolicy = '{grant}'"))
+        self.write(site + "[buckets.data]\n[buckets.docs]")
+        for name, part in ("data", "img/"), ("docs", "by its policy"), ("gone", "*"):
+            self.wait_for_problem(f"{name} is public ({part})", code="undeclared_public")
+        self.cli("bucket", "set", "gone", "--private")
+        self.write(site + "[buckets.data]\npublic = false\n[buckets.docs]\npublic = true")
+        self.wait_for("the warnings end", lambda: not self.problems(code="undeclared_public"))
+
     def test_a_file_declares_single_sign_on(self):
         self.start()
         text = '[groups.staff]\nsso_group = "people"\n[sso]\nclient_id = "storage"\n'

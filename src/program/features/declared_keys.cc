@@ -1,5 +1,12 @@
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
+#include "admin/access/bucket_plan.h"
+#include "env/periodic_task.h"
 #include "features/features.h"
 
 namespace predastore::features {
@@ -12,6 +19,81 @@ constexpr cluster::Advice kRevokedSecretAdvice{
 constexpr cluster::Advice kApplyFileAdvice{
     "apply_file",
     "Correct the file, and check it with `predastore apply FILE --dry-run`."};
+constexpr cluster::Advice kUndeclaredPublicAdvice{
+    "undeclared_public",
+    "Removing a line does not withdraw access. Write `public = false` for the bucket, or declare "
+    "its public folders or its policy."};
+
+// Finds buckets whose policy is public although the apply file does not say so. A bucket that is
+// removed from the file is watched until the node restarts.
+class UndeclaredPublicWatch final : public PeriodicTask {
+ public:
+  explicit UndeclaredPublicWatch(const Host& host)
+      : PeriodicTask(host.env.clock, {"public buckets", 5s}), host_(host) {
+    follow_file();
+  }
+
+  Task<Result<FeatureHealth>> check(Instant /*deadline*/) {
+    FeatureHealth health;
+    const std::string& node_name = host_.options.config.node_name;
+    for (const auto& [name, bucket] : buckets_) {
+      if (bucket.undeclared.empty()) continue;
+      health.findings.push_back(
+          {{.node = node_name, .advice = &kUndeclaredPublicAdvice},
+           fmt::format("bucket {} is public ({}), which the apply file of node {} does not declare",
+                       name, bucket.undeclared, node_name)});
+    }
+    co_return health;
+  }
+
+ private:
+  static constexpr std::size_t kBucketsPerRun = 20;
+
+  struct Watched {
+    bool declares_folders = false;
+    bool declares_policy = false;
+    std::string undeclared{};  // what is public; empty: nothing
+  };
+
+  void follow_file() {
+    for (auto& [name, bucket] : buckets_) bucket.declares_folders = bucket.declares_policy = false;
+    const auto manifest = host_.options.config.startup.current_manifest();
+    for (const auto& [name, settings] : manifest->buckets) {
+      Watched& bucket = buckets_[name];
+      bucket.declares_policy = settings.policy || settings.is_public == true;
+      bucket.declares_folders = settings.public_folders && !settings.public_folders->empty();
+    }
+  }
+
+  static std::string find_undeclared(const Watched& bucket, const std::string& policy) {
+    if (bucket.declares_policy) return {};
+    if (admin::has_other_public_grant(policy)) return "by its policy";
+    if (bucket.declares_folders) return {};
+    return fmt::to_string(fmt::join(admin::public_folders_of(policy), ", "));
+  }
+
+  Task<Result<void>> run_once() override {
+    follow_file();
+    const Instant deadline = host_.env.clock.now() + 3s;
+    PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
+    if (!state->is_enabled()) co_return Result<void>{};
+    for (std::size_t i = 0; i < std::min(buckets_.size(), kBucketsPerRun) && !is_stopping(); ++i) {
+      auto next = buckets_.upper_bound(last_);
+      if (next == buckets_.end()) next = buckets_.begin();
+      last_ = next->first;
+      const auto stored = co_await access::load_bucket_access(host_.meta, last_, deadline, nullptr);
+      if (!stored && stored.error().code != ErrorCode::NotFound) co_return stored.error();
+      next->second.undeclared.clear();
+      if (stored && admin::is_bucket_public(*state, **stored))
+        next->second.undeclared = find_undeclared(next->second, (*stored)->policy_text);
+    }
+    co_return Result<void>{};
+  }
+
+  const Host& host_;
+  std::map<std::string, Watched> buckets_;
+  std::string last_;  // the bucket that was read last
+};
 
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const auto state, co_await host->identities.latest(deadline));
@@ -47,6 +129,10 @@ void attach_declared_keys(Registry& registry, const Host& host, Shared& /*shared
   const node::StartupOptions& startup = host.options.config.startup;
   if (!startup.root_key && startup.manifest == nullptr) return;
   registry.health({"declared keys", std::bind_front(check_declared_keys, &host)});
+  if (startup.apply_file == nullptr) return;
+  auto& watch = registry.create<UndeclaredPublicWatch>(host);
+  registry.task(watch);
+  registry.health({"public buckets", std::bind_front(&UndeclaredPublicWatch::check, &watch)});
 }
 
 }  // namespace predastore::features
