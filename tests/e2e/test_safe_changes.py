@@ -43,7 +43,6 @@ class SafeChanges(OneServerTest):
         self.assertIn("matches 2 objects; due now: 0 objects", self.cli(*create).stderr)
         shorten = "bucket lifecycle set data old --expire-days 1".split()
         self.wait_for("due objects", lambda: self.query(*shorten, "--dry-run")["due_objects"] == 2)
-        self.assertIn("--yes", self.cli(*shorten, check=False).stderr)
         file = self.write("[buckets.data]\n" + RULE)
         self.assertEqual(self.in_terminal(b"n\n", *shorten), 1)
         self.assertEqual(self.in_terminal(b"n\n", "apply", file), 1)
@@ -51,6 +50,9 @@ class SafeChanges(OneServerTest):
 
         self.cli("lifecycle", "pause")
         self.assertEqual(self.in_terminal(b"y\n", *shorten), 0)
+        self.cli(*shorten[:-1], 9000)
+        self.assertIn("matches 2 objects; due now: 2 objects", self.cli(*shorten).stderr)
+        self.assertEqual(self.rule()["expire_days"], 1)
         self.cli("bucket", "lifecycle", "rm", "data", "old")
         self.assertIn("due now: 2 objects", self.cli(*create[:-1], 1).stderr)
         self.cli("bucket", "lifecycle", "rm", "data", "old")

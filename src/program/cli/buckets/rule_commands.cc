@@ -102,19 +102,12 @@ std::optional<api::RulePreview> fetch_rule_preview(const ClusterChoice& cluster,
   return decode_response<api::RulePreview>(response->body);
 }
 
-// Scripts are not asked. Only a shorter age that acts like a past date stops them.
-int confirm_rule_effect(const RuleArguments& given, const api::RulePreview& preview,
-                        const api::LifecycleRule& stored) {
-  if (given.is_confirmed || preview.rule.enabled == false || !may_delete_now(preview))
+// Scripts are not asked.
+int confirm_rule_effect(const RuleArguments& given, const api::RulePreview& preview) {
+  if (given.is_confirmed || preview.rule.enabled == false || !may_delete_now(preview) ||
+      offer_to_cancel())
     return kExitOk;
-  if (!offer_to_cancel())
-    return fail(kExitFailed, "the rule was not stored. Pass --yes to skip the question");
-  const bool is_shortened = stored.enabled == true && preview.rule.expire_days < stored.expire_days;
-  const bool expires_all = !preview.is_estimate && preview.due_objects > 0 &&
-                           preview.due_objects == preview.matching_objects;
-  if (is_interactive() || !is_shortened || !expires_all) return kExitOk;
-  return fail(kExitUsage,
-              "with the shorter age, all selected objects would expire now. Confirm with --yes");
+  return fail(kExitFailed, "the rule was not stored. Pass --yes to skip the question");
 }
 
 // Prints the counts. Returns kExitOk if the rule may be stored.
@@ -148,7 +141,7 @@ int review_lifecycle_rule(const ClusterChoice& cluster, const RuleArguments& giv
   const auto preview = fetch_rule_preview(cluster, given.bucket, request);
   if (!preview) return kExitOk;
   fmt::print(stderr, "{}", preview_text(id, *preview));
-  return confirm_rule_effect(given, *preview, stored);
+  return confirm_rule_effect(given, *preview);
 }
 
 int list_bucket_rules(const ClusterChoice& cluster, const RuleArguments& given) {
