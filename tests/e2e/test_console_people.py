@@ -220,7 +220,15 @@ class SecondSite(SiteTest):
         source.run("user", "disable", "ann", "--dir", source.dir)
         time.sleep(2)  # no node may use an older view, however slow it is
         denied = ("403 InvalidAccessKeyId", 400)
-        self.assertEqual(set(map(access, range(3))), {denied})
+
+        def is_denied_at_source() -> bool:
+            results = set(map(access, range(3)))
+            for by_key, by_link in results:
+                self.assertRegex(by_key, f"^({denied[0]}|503 )")
+                self.assertIn(by_link, (denied[1], 503))
+            return results == {denied}
+
+        harness.wait_for("every node has a current view", is_denied_at_source)
         harness.log("the standby after 2 s:", access(3))
         harness.wait_for("the standby rejects ann", lambda: access(3) == denied, 120)
         standby.catch_up()

@@ -94,8 +94,11 @@ class Tasks(StorageTest):
         review(page, "settings-public-folder")
         button(page, "Save").click()
         expect(button(page, "Save")).to_be_disabled()
-        statuses = [unsigned(f"{self.cluster.endpoint()}/{bucket}/{key}")[0] for key in keys]
-        self.assertEqual(statuses, [200, 403, 403])
+        harness.wait_for(  # the button is also disabled while the request runs
+            "only the new folder is public",
+            lambda: [unsigned(f"{self.cluster.endpoint()}/{bucket}/{key}")[0] for key in keys],
+            until=lambda statuses: statuses == [200, 403, 403],
+        )
         page.get_by_role("tab", name="Users").click()
         expect(page.get_by_role("row", name="Everyone")).to_contain_text("images/")
 
@@ -135,6 +138,7 @@ class Tasks(StorageTest):
             self.assertEqual(rule["NoncurrentVersionExpiration"]["NewerNoncurrentVersions"], 3)
 
         page.get_by_role("tab", name="CORS").click()
+        expect(page.get_by_role("tab", name="CORS", selected=True)).to_be_visible()
         button(page, "Add rule").click()
         field(dialog, "Allowed origins").fill("https://app.test")
         button(dialog, "Fill in for browser uploads").click()

@@ -189,6 +189,8 @@ class MinioVariables(PeopleTest):
         url = f"{self.provider.url}/internal/.well-known/openid-configuration"
         values |= {"CONFIG_URL": url, "CLIENT_ID": "app", "CLIENT_SECRET": CLIENT_SECRET}
         self.start(**{f"MINIO_IDENTITY_OPENID_{key}{suffix}": values[key] for key in values})
+        # A slow node serves before it has stored them.
+        self.wait_for("the variables are stored", lambda: not self.problems(code="sso_variables"))
 
     def exchange(self, claims: dict[str, Any], **more: str) -> Response:
         token = self.provider.token({"iat": int(time.time())} | claims)

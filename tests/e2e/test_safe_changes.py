@@ -136,8 +136,8 @@ class SafeChanges(OneServerTest):
             self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 0)
         self.write(valid)
         self.wait_for("the deleted rule stops", lambda: not self.rule()["enabled"])
-        self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
         self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
+        self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
 
     def test_a_node_restarts_with_an_invalid_file_and_applies_its_correction(self):
         file = self.write("[users.app]")

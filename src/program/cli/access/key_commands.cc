@@ -268,7 +268,7 @@ void add_key_commands(Command& root) {
   AccessCommand ls{keys, "ls", "List the keys, without secrets"};
   ls.runs(key_list, ls.text("--account", "Select the account with this name or id (default: all)"));
   ls["--account"].non_empty();
-  ls.footer("A key is suspended while its user or account is disabled, or its user must sign in again.");
+  ls.footer("A key is suspended while its user or account is disabled, or its user must sign in.");
   AccessCommand{keys, "show", "Show a key's owner, state and policy"}.with_key_id().runs(key_show);
   AccessCommand enable{keys, "enable", "Enable a disabled key"};
   enable.with_key_id().sends(api::kEnableKey, print_key_state, enable.given.name);
