@@ -6,6 +6,7 @@ goal. The goal for the CPU time of a start compares each size with the first one
 of disk space for each object, and memory for one copy of the metadata.
 
   restart    Stop and kill one node, and then all nodes.
+  preview    Count the objects that a new lifecycle rule would expire.
   audit      Compare all drives with the metadata.
   resume     Kill a node in the middle of that comparison.
   voter      Replace 1 % of the objects with inline ones of 4 KiB while a voter is down.
@@ -32,7 +33,7 @@ import disks  # type: ignore[import-not-found]
 import harness  # type: ignore[import-not-found]
 from large_cluster import BUCKET, NODES, LargeCluster  # type: ignore[import-not-found]
 
-PARTS = ("restart", "audit", "resume", "voter", "snapshot", "lost", "rebuild")
+PARTS = ("restart", "preview", "audit", "resume", "voter", "snapshot", "lost", "rebuild")
 PREFIX = "made/"
 SEEDS = 250
 LOST_OBJECTS = 10_000
@@ -128,6 +129,14 @@ class Run:
         cluster.put("recent/", range(20, 40))
         cluster.kill_all()
         self.time_start("Kill of all nodes", NODES)
+
+    def preview(self) -> None:
+        started = time.monotonic()
+        text = self.cluster.admin("bucket", "lifecycle", "create", BUCKET, "x", "--expire-days=1",
+                                  "--dry-run")
+        seconds = time.monotonic() - started
+        self.row("Preview of a lifecycle rule", f"{seconds:.1f} s: {'; '.join(text.splitlines())}",
+                 "5 s", seconds <= 5, is_speed=True)
 
     def audit(self) -> None:
         cpu = self.cpu_of(self.cluster.reconcile)

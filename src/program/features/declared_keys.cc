@@ -17,8 +17,7 @@ constexpr cluster::Advice kRevokedSecretAdvice{
     "Replace or remove the key in the environment or the apply file. A changed environment needs a "
     "restart."};
 constexpr cluster::Advice kApplyFileAdvice{
-    "apply_file",
-    "Correct the file, and check it with `predastore apply FILE --dry-run`."};
+    "apply_file", "Correct the file, and check it with `predastore apply FILE --dry-run`."};
 constexpr cluster::Advice kUndeclaredPublicAdvice{
     "undeclared_public",
     "Removing a line does not withdraw access. Write `public = false` for the bucket, or declare "

@@ -84,7 +84,8 @@ class SignOnWatch final : public PeriodicTask {
     if (!has_variables()) co_return;
     const node::ApplyFile* file = config().startup.apply_file.get();
     const bool is_file_unread = file != nullptr && !file->read_error.empty();
-    access::Edit edit = std::bind_front(store_minio_sign_on, &config().startup.minio.openid, is_file_unread);
+    access::Edit edit =
+        std::bind_front(store_minio_sign_on, &config().startup.minio.openid, is_file_unread);
     const auto stored = co_await host_.identities.change(
         std::move(edit), host_.env.clock.now() + kSignOnStoreTimeout);
     const std::string before = std::exchange(undeclared_, {});

@@ -33,7 +33,8 @@ void log_key_change(const char* event, const Call& call, std::string_view id) {
   telemetry::log_info(event, {{"access_key_id", id}, {"remote", call.caller.address}});
 }
 
-api::Key with_owner(const Call& call, const access::AccessState& state, const access::pb::AccessKey& key) {
+api::Key with_owner(const Call& call, const access::AccessState& state,
+                    const access::pb::AccessKey& key) {
   api::Key body{key.id(), key.is_enabled(), key.created_ms(), key.changed_ms(), key.description()};
   if (!state.is_enabled()) return body;
   if (const auto* account = state.find_account(key.account())) body.account = account->name;

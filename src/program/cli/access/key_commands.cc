@@ -99,7 +99,9 @@ int key_show(const AccessArguments& given) {
 
 void note_disabled_owner(const api::Key& key) {
   if (key.owner_disabled == true)
-    fmt::print(stderr, "note: the key is suspended while its user or account is disabled, or its user must sign in again\n");
+    fmt::print(stderr,
+               "note: the key is suspended while its user or account is disabled, or its user must "
+               "sign in again\n");
 }
 
 // The notice goes to standard error, so that scripts can parse standard output.

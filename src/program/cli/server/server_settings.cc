@@ -156,8 +156,9 @@ bool is_node_restart(const ServerFlags& flags, const std::vector<std::string>& d
 
 // An invalid file stops only a new node. Any other applies nothing until the file is corrected,
 // not even the buckets of the variable, whose settings may be in the file.
-Result<void> load_declarations(const ServerFlags& flags, const std::vector<std::string>& directories,
-                               Variables& variables, node::StartupOptions& startup) {
+Result<void> load_declarations(const ServerFlags& flags,
+                               const std::vector<std::string>& directories, Variables& variables,
+                               node::StartupOptions& startup) {
   PREDA_TRY(const NamedValue buckets,
             variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
   admin::api::Manifest manifest;
@@ -179,7 +180,9 @@ Result<void> load_declarations(const ServerFlags& flags, const std::vector<std::
   return {};
 }
 
-Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, const std::vector<std::string>& directories, Variables& variables) {
+Result<node::StartupOptions> load_startup_options(const ServerFlags& flags,
+                                                  const std::vector<std::string>& directories,
+                                                  Variables& variables) {
   node::StartupOptions startup;
   PREDA_CHECK(load_declared_key(variables, startup));
   PREDA_CHECK(load_declarations(flags, directories, variables, startup));
