@@ -54,14 +54,16 @@ class MinioStartup(DeclaredServerTest):
 
     def test_an_interrupted_first_start_still_gets_the_profile_once(self):
         (self.base / "volume/uploads").mkdir(parents=True)
-        # With its admin port taken, the node initializes the cluster but stores no key.
-        with socket.create_server(("127.0.0.1", self.port - 1200)):
-            first = self.spawn([BINARY, "server"], self.local | MINIO_KEY)
-            self.wait_for("the cluster exists", lambda: (
-                "created a master key" in self.read_log() or first.poll() is not None))
-            kill(first)
+        # With its admin port taken, the node initializes the cluster and exits before it stores a
+        # key. On 127.0.0.1, it would choose another port.
+        self.local |= {"PREDASTORE_HOST": "127.0.0.2", "PREDASTORE_LISTEN": f":{self.port}"}
+        with socket.create_server(("", self.port - 1200)):
+            first = self.execute([BINARY, "server"], self.local | MINIO_KEY)
+        self.assertEqual(first.returncode, 1, first.stderr)
+        self.assertIn("Address already in use", first.stderr)
+        self.assertIn("created a new cluster", first.stdout)
+        self.assertNotIn("MinIO profile", first.stderr)
         self.assertTrue((self.base / "volume/predastore.toml").exists())
-        self.expect_not_logged("MinIO profile")
         second = self.serve(MINIO_KEY)
         self.assertEqual(self.buckets(), ["uploads"])
         self.assertTrue(self.has_profile())
