@@ -141,6 +141,11 @@ class People(PeopleTest):
         wrong = self.cli("sso", "set", self.provider.url + "/x", "--client-id=app", check=False)
         self.assertIn(f"Use exactly that URL: {self.provider.url}", wrong.stderr)
         self.cli("sso", "set", f"{self.provider.url}/.well-known/openid-configuration")
+        file = self.base / "apply.toml"
+        file.write_text(f'[sso]\nclient_id = "app"\nurl = "{self.provider.url}/typo"')
+        self.assertIn("people have signed in", self.cli("apply", file, check=False).stderr)
+        file.write_text(f'[sso]\nclient_id = "app"\nurl = "{self.provider.url}"\nclaim = "x"')
+        self.assertIn("suspend the keys", self.cli("apply", file, "--dry-run").stdout)
         self.provider.is_down = True
         self.start()
         self.assertEqual(self.write(self.key), "ok")

@@ -177,6 +177,8 @@ class SafeChanges(OneServerTest):
         self.assertIn("client_id: (not set) -> storage", created)
         self.assertNotIn("very-secret", created)
         self.assertEqual(self.cli("apply", file).stdout, "no changes\n")
+        self.write(file.read_text().replace("/idp", "/idp/"))
+        self.assertRegex(self.cli("apply", file).stdout, r"url: \S+/idp -> \S+/idp/\n")
         self.cli("account", "create", "tenant")
         rejected = self.cli("apply", file, "--account", "tenant", check=False)
         self.assertIn("only the first account", rejected.stderr)

@@ -90,6 +90,9 @@ api::AppliedChange describe_identity_change(const access::AccessState& state,
         "client_secret",
         {change.before->entity().sign_on().secret(), change.after->entity().sign_on().secret()},
         true);
+    const std::uint64_t epoch = change.before->entity().sign_on().epoch();
+    if (epoch != 0 && epoch != change.after->entity().sign_on().epoch())
+      found.changed.emplace_back("suspend the keys of its people until they sign in again");
     if (found.changed.empty()) found.changed.emplace_back("store the same settings as declared");
   }
   api::AppliedChange item{exists ? "update" : "create", "key", change.after->key().id()};
@@ -184,8 +187,17 @@ api::AppliedChanges compare_identities(const access::Transaction& transaction,
                                        const api::Manifest& manifest) {
   const access::AccessState& state = transaction.state();
   api::AppliedChanges applied;
-  for (const access::Transaction::Change& change : transaction.changes())
+  const std::vector<access::Transaction::Change> changes = transaction.changes();
+  // A manifest removes nothing, but a renamed provider leaves its former record.
+  const auto renamed = std::ranges::find_if(changes, [](const auto& each) {
+    return each.after == nullptr && each.before->stored.has_entity();
+  });
+  for (access::Transaction::Change change : changes) {
+    if (change.after == nullptr) continue;
+    if (renamed != changes.end() && renamed->before->entity().id() == change.after->entity().id())
+      change.before = renamed->before;
     applied.changes.push_back(describe_identity_change(state, change));
+  }
   const auto maps_people = [](const auto& group) { return group.second.sso_group.has_value(); };
   const access::Record* provider = access::find_sign_on(state);
   if (provider != nullptr && account_id == provider->entity().account() &&
