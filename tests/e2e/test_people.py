@@ -111,6 +111,8 @@ class People(PeopleTest):
         names = [user["UserName"] for user in self.iam.list_users()["Users"]]
         self.assertEqual(names, ["a-b", "ann", "app", "bob"])
         self.assertIn("can sign in again", self.cli("user", "rm", "bob").stderr)
+        for subject in "张伟", "李娜", "José", "Josè":
+            self.assertRegex(self.sign_in(staff, sub=subject).user["name"], "-[0-9a-f]{8}$")
 
         self.assertEqual(self.ann.iam("CreateAccessKey", UserName="app").status, 403)
         self.assertEqual(outcome(self.client("iam", self.key).create_access_key), DENIED)

@@ -25,14 +25,23 @@ const boost::json::value* find_claim(const boost::json::object& claims, std::str
 }
 
 // Skips a claim of which only punctuation would remain, such as a name in another script.
-std::string person_name_of(const boost::json::object& claims) {
+std::string person_name_of(const boost::json::object& claims, bool is_for_minio) {
   const access::NameRule& rule = access::entity_name_rule(access::Entity::USER);
+  const auto with_suffix = [&claims](const std::string& name) {
+    return fmt::format("{:.55}-{:08x}", name,
+                       access::policy::key_digest(string_member(claims, "sub")));
+  };
   for (const char* claim : {"preferred_username", "email", "sub"}) {
     std::string name = string_member(claims, claim).substr(0, rule.length_max);
+    const bool loses_letters = std::ranges::any_of(name, [](unsigned char c) { return c > 0x7f; });
     std::ranges::replace_if(name, [&rule](char c) { return !rule.accepts({&c, 1}); }, '-');
-    if (name.find_first_not_of(rule.punctuation) != std::string::npos) return name;
+    if (name.find_first_not_of(rule.punctuation) == std::string::npos) continue;
+    // ${jwt:preferred_username} is the user's name, which must not become that of another person.
+    if (loses_letters || (is_for_minio && name != string_member(claims, "preferred_username")))
+      return with_suffix(name);
+    return name;
   }
-  return "person";
+  return with_suffix("person");
 }
 
 }  // namespace
@@ -54,13 +63,9 @@ Result<access::PersonClaims> read_person(const boost::json::object& claims,
   }
   access::PersonClaims person{.provider_id = provider.id(),
                               .subject = string_member(claims, "sub"),
-                              .name = person_name_of(claims),
+                              .name = person_name_of(claims, access::is_from_minio(settings)),
                               .values = values_of(claim),
                               .may_be_replayed = source == TokenSource::client};
-  // ${jwt:preferred_username} is the user's name, which must not become that of another person.
-  if (access::is_from_minio(settings) && person.name != string_member(claims, "preferred_username"))
-    person.name =
-        fmt::format("{:.55}-{:08x}", person.name, access::policy::key_digest(person.subject));
   // MinIO separates policies by commas, whereas the name of an LDAP group contains them.
   if (access::is_from_minio(settings)) {
     for (const std::string& list : std::exchange(person.values, {})) {
