@@ -97,6 +97,8 @@ class SafeChanges(OneServerTest):
         self.wait_for("both keys write", lambda: uploads() == {"ok"})
         self.cli("user", "set", user, "--read", "data")
         self.wait_for("no key writes", lambda: uploads() == {DENIED})
+        wider = self.cli("key", "create", "--user", user, "--write", "data")
+        self.assertIn(f"only where its user {user}", wider.stderr)
 
     def test_a_generated_user_keeps_the_limit_of_its_deleted_key(self):
         self.start()
@@ -116,6 +118,10 @@ class SafeChanges(OneServerTest):
     def test_commands_set_a_public_folder_cors_and_a_quota(self):
         self.start()
         self.cli(*f"bucket create shop --public-folder img --cors {ORIGIN} --quota 1G".split())
+        for option in f"--cors={ORIGIN}:443", "--public-folder=s3://shop/img":
+            self.assertIn("invalid", self.cli("bucket", "set", "shop", option, check=False).stderr)
+        file = self.write('[buckets.shop]\nquota = "1,5GB"')
+        self.assertIn("toml:2:", self.cli("apply", file, check=False).stderr)
         for key, status in ("img/1", 200), ("img2/1", 403):
             self.s3.put_object(Bucket="shop", Key=key)
             self.assertEqual(self.anonymous("/shop/" + key), status)

@@ -99,7 +99,9 @@ Result<const Record*> AccountEditor::put_key(const std::string& id,
     return access::create_standalone_key(transaction_, std::move(key));
   } else if (const Record* user = state().find_by_id(key.user());
              user == nullptr || !user->entity().is_implicit()) {
-    return make_error(ErrorCode::Conflict, "access key " + id + " belongs to another user");
+    return make_error(ErrorCode::Conflict, "access key " + id +
+                                               " belongs to another user. Name its owner, which "
+                                               "`predastore key ls` shows, or use a new id");
   } else if (!key.policy().empty()) {
     if (key.policy() != (*stored)->key().policy()) key.clear_minio_policy();
     PREDA_CHECK(access::set_key_permissions(transaction_, id, key.policy()));

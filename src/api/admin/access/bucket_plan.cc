@@ -256,8 +256,8 @@ Differences compare_bucket_access(const meta::BucketWithDocuments& stored,
 
 Result<void> check_public_folders(const std::vector<std::string>& folders) {
   for (const std::string& folder : folders) {
-    if (folder.empty() || folder.starts_with('/') || folder.find('*') < folder.size() - 1 ||
-        folder.find_first_of("?$") != std::string::npos)
+    if (folder.empty() || folder.starts_with('/') || folder.starts_with("s3://") ||
+        folder.find('*') < folder.size() - 1 || folder.find_first_of("?$") != std::string::npos)
       return rejected_access(fmt::format(
           "invalid public folder \"{}\". Use a form such as images/, without a leading slash. For "
           "wildcards and names with ? or $, write a bucket policy",

@@ -275,6 +275,9 @@ Result<std::string> encode_cors_rules(const std::vector<api::CorsRule>& rules) {
             "invalid origin \"{}\". Use * or a form such as https://app.example.com:8443, in lower "
             "case and without a path or final slash",
             origin));
+      if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80"))
+        return invalid_rule(
+            fmt::format("invalid origin \"{}\". Omit the default port, as browsers do", origin));
       xml.element("AllowedOrigin", origin);
     }
     for (const std::string& method : rule.methods) xml.element("AllowedMethod", method);

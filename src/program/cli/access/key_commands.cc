@@ -117,7 +117,13 @@ void print_key_state(const api::Key& key) {
   note_disabled_owner(key);
 }
 
+void note_user_limit(const std::string& user) {
+  fmt::print(stderr, "note: the key has these permissions only where its user {} has them too\n",
+             printable(user));
+}
+
 void warn_if_unrestricted(const api::CreateKey& request) {
+  if (request.user && request.policy) note_user_limit(*request.user);
   if (!request.user && !request.root && !request.policy)
     fmt::print(stderr,
                "This key has full access to all buckets. For a limited key, use --read, "
@@ -182,8 +188,9 @@ int key_set(const AccessArguments& given) {
   const auto before = fetch_access_keys(given.cluster);
   if (before.exit_code != kExitOk) return before.exit_code;
   return call_cluster(given.cluster, api::kSetKeyPermissions, {given.name}, {*document})
-      .print(given.cluster, [&](const api::Key&) {
+      .print(given.cluster, [&](const api::Key& changed) {
         given.note_missing_buckets();
+        if (changed.user && !changed.user->starts_with("key-")) note_user_limit(*changed.user);
         const auto after = fetch_access_keys(given.cluster);
         const std::vector<api::Key>& old_keys = before.body.keys;
         for (const api::Key& key : after.body.keys) {

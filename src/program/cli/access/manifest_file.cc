@@ -473,6 +473,9 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
   read_public_access(table, bucket);
   bucket.cors = read_cors_rules(table);
   bucket.quota = table.text("quota");
+  wire::BucketSettings only_quota;
+  only_quota.quota = bucket.quota;
+  table.accept("quota", admin::parse_bucket_limits(name, only_quota));
   bucket.compression = table.text("compression");
   if (table.problem_count() > earlier_problems) return bucket;  // others could be their consequence
   table.accept("", admin::parse_bucket_limits(name, bucket));
