@@ -166,6 +166,25 @@ class Kubernetes(unittest.TestCase):
         self.delete_volume(0)
         self.verify()
 
+    def test_the_cluster_secret_is_replaced_in_the_values(self):
+        self.ca_file = None
+        self.deploy("install", auth=AUTH, buckets=["first"])
+        self.wait_for_status("any 1 node")
+        self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB),
+                        ServerSideEncryption="AES256")
+        confirm, _, rotate, check = manual.steps(GUIDE, "Replace the cluster secret")
+        self.reader.run(confirm)
+        self.wait_for("all pods have the secret", lambda: "do not use" not in self.status())
+        auth = {"clusterSecret": self.reader.run("cat new-secret").strip()}
+        with self.assertRaisesRegex(AssertionError, "newSecretRevision=2"):
+            self.upgrade(auth=auth)
+        self.upgrade(auth=auth, newSecretRevision=2)
+        self.assertEqual(len(self.kubelet.pods), 6, "each pod is replaced once")
+        self.reader.run(rotate)
+        self.wait_for("no warning about the old secret is left", lambda: not re.search(
+            "ca_rotation|recovery_", self.reader.wait(check)))
+        self.verify()
+
     def test_one_pod_recovers_the_metadata_while_the_others_run(self):
         self.install()
         self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB))
