@@ -18,6 +18,7 @@ constexpr Duration kAuditStartDelay = 10min;
 constexpr Duration kDriveWaitMax = 5min;  // since progress was last stored
 constexpr Duration kAuditBurstLength = 25min;
 constexpr Duration kRestingIntervalMin = 1h;
+constexpr Duration kRecentReconcileAge = 1h;  // sweeps do not report its findings again
 constexpr std::uint32_t kRepeatLayoutsPerSecond = 20'000;
 constexpr std::size_t kAuditStateMaxBytes = 65'536;
 constexpr std::uint32_t kRequestCountersMax = 4096;
@@ -270,7 +271,15 @@ Task<Result<void>> Audit::advance(AuditPass* pass) {
   if (pass == &state_.scheduled && !shards_.is_whole() && started >= save_at_ + kDriveWaitMax)
     pass->finds_missing = false;
   if (pass->is_active()) {
-    PREDA_CO_TRY(*pass, co_await scan_.advance(*pass));
+    // The marks can miss the revert of a machine with its memory. A sweep reads the same rows as a
+    // reconcile, so it queues missing shards too, unless that could block it.
+    const bool is_reconcile = pass->finds_missing;
+    const Instant reconciled_at = reconcile_at_ - options_.reconcile_interval;
+    AuditPass step = *pass;
+    if (started >= reconciled_at + kRecentReconcileAge && shards_.is_whole() && !last_error())
+      step.finds_missing = true;
+    PREDA_CO_TRY(*pass, co_await scan_.advance(step));
+    pass->finds_missing = is_reconcile;
     is_dirty_ = true;
   }
   page_at_ = env_.clock.now();

@@ -235,6 +235,29 @@ TEST_F(ShardAudit, restarts_do_not_postpone_the_sweep) {
   EXPECT_EQ(audit_->status().sweep.passes, 1U);
 }
 
+TEST_F(ShardAudit, a_sweep_queues_shards_whose_loss_nothing_has_revealed) {
+  options_.sweep_interval = 2h;
+  restart();
+  pass(119min);
+  lose(layouts_.front());
+  lose(layouts_.back());
+  pass(5min);
+  EXPECT_EQ(audit_->status().sweep.passes, 1U);
+  EXPECT_EQ(pending(), 2U);
+  EXPECT_EQ(reconcile().passes, 0U);
+}
+
+TEST_F(ShardAudit, a_sweep_ends_and_queues_nothing_while_a_drive_is_offline) {
+  options_.sweep_interval = 2h;
+  drives_.drive_count = 2;
+  drives_.has_all_drives = false;
+  restart();
+  pass(119min);
+  pass(5min);
+  EXPECT_EQ(audit_->status().sweep.passes, 1U);
+  EXPECT_EQ(pending(), 0U);
+}
+
 TEST_F(ShardAudit, resting_drives_are_read_only_at_midnight_or_on_request) {
   drives_.is_resting = true;
   restart();
