@@ -95,6 +95,9 @@ class Hosts(unittest.TestCase):
 
     def test_d_large_packets_vanish(self):
         self.put(1, harness.MIB)
+        clients = [self.cluster.boto3(2) for _ in range(4)]  # one on each event loop
+        for client in clients * 2:
+            client.put_object(Bucket="hosts", Key="narrow", Body=bytes(harness.MIB))
         self.network.narrow(2, 1300)
         # The TCP lane retransmits for 3 s, and only then does QUIC reduce its packet size.
         limit = ANSWER_MAX if self.bulk_transport == "quic" else max(ANSWER_MAX, 6)
@@ -103,6 +106,10 @@ class Hosts(unittest.TestCase):
             harness.log(f"through {through}: {took:.1f} s")
             with timing():
                 self.assertLess(took, limit)
+        # The other event loops must not have to find the fault again.
+        for client in clients:
+            response = client.put_object(Bucket="hosts", Key="narrow", Body=bytes(harness.MIB))
+            self.assertEqual(response["ResponseMetadata"]["RetryAttempts"], 0)
 
     @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK") and shutil.which("vde_switch"), "only in scripts/soak")
     def test_f_a_slow_network_that_loses_packets(self):

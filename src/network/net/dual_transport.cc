@@ -11,6 +11,11 @@ namespace {
 
 constexpr Duration kFinishedStreamsTimeout = 250ms;
 
+Task<void> link_pools(std::shared_ptr<TcpPool> home, std::shared_ptr<TcpPool> other) {
+  other->fall_back_with(*home);
+  co_return;
+}
+
 }  // namespace
 
 Task<Result<std::unique_ptr<DualTransport>>> DualTransport::create(Environment env,
@@ -101,6 +106,8 @@ void DualTransport::set_tcp_enabled(bool is_enabled) {
 
 Task<Result<void>> DualTransport::share_with(DualTransport* other) {
   listener_->add_loop(other->listener_);
+  auto link = [this, other] { return link_pools(shard_pool_, other->shard_pool_); };
+  co_await call_on(other->lane_->env.executor, link);
   PREDA_CO_TRY(const std::shared_ptr<SharedPort> port, quic_->share_port());
   auto join = [other, &port] { return other->join_port(port); };
   co_return co_await call_on(other->lane_->env.executor, join);

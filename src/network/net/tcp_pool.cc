@@ -17,6 +17,21 @@ Error unneeded() { return make_error(ErrorCode::Cancelled, "the connection is no
 
 }  // namespace
 
+void BrokenStreams::add(NodeId node, const Error& reason, std::uint64_t& seen) {
+  const std::lock_guard lock(mutex_);
+  Latest& latest = latest_[node];
+  latest.reason = reason;
+  seen = ++latest.count;
+}
+
+std::optional<Error> BrokenStreams::take_unseen(NodeId node, std::uint64_t& seen) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = latest_.find(node);
+  if (found == latest_.end() || found->second.count == seen) return std::nullopt;
+  seen = found->second.count;
+  return found->second.reason;
+}
+
 void TcpPool::set_protocol(std::optional<TcpProtocol> protocol) {
   if (std::exchange(protocol_, protocol) != protocol) replace_connections();
 }
@@ -45,6 +60,7 @@ Task<std::unique_ptr<Stream>> TcpPool::open(NodeId node, Instant deadline) {
   const Instant until = now + std::min(wait, (deadline - now) / 2);
   for (bool is_in_time = true; is_enabled() && lane_->quic->connected_address(node);) {
     note_broken_streams(node, peer);
+    follow_other_loops(node, peer);
     if (auto stream = take_idle(peer)) co_return std::move(stream);
     if (!is_in_time || peer.failure_count > 0) break;
     if (peer.dialling_count <= peer.waiting_count) dial(node, peer);
@@ -160,6 +176,7 @@ void TcpPool::maintain() {
 }
 
 void TcpPool::maintain_peer(NodeId node, Peer& peer) {
+  follow_other_loops(node, peer);
   // The kernel of a frozen process still acknowledges TCP, so only QUIC notices that failure.
   if (!lane_->quic->connected_address(node)) {
     const Error lost = make_error(ErrorCode::Unavailable, "lost the connection to the peer");
@@ -194,8 +211,16 @@ void TcpPool::note_broken_streams(NodeId node, Peer& peer) {
 
 // The idle connections probably share the fault, so a retried request must not get one of them.
 void TcpPool::fall_back(NodeId node, Peer& peer, const Error& reason) {
+  broken_->add(node, reason, peer.broken_streams_seen);
   close_idle(peer);
   note_failure(node, peer, reason);
+}
+
+void TcpPool::follow_other_loops(NodeId node, Peer& peer) {
+  const std::optional<Error> reason = broken_->take_unseen(node, peer.broken_streams_seen);
+  if (!reason) return;
+  close_idle(peer);
+  if (peer.failure_count == 0) note_failure(node, peer, *reason);
 }
 
 void TcpPool::close_idle(Peer& peer) {

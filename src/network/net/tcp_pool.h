@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +10,23 @@
 #include "net/tcp_connection.h"
 
 namespace predastore::net {
+
+// The latest broken stream to each peer, on any event loop of a node. Thread-safe.
+class BrokenStreams {
+ public:
+  // `seen` is the caller's count of the peer's broken streams, which both methods update.
+  void add(NodeId node, const Error& reason, std::uint64_t& seen);
+  std::optional<Error> take_unseen(NodeId node, std::uint64_t& seen) const;
+
+ private:
+  struct Latest {
+    std::uint64_t count = 0;
+    std::optional<Error> reason;
+  };
+
+  mutable std::mutex mutex_;
+  std::map<NodeId, Latest> latest_;
+};
 
 // The dialling side of the TCP lane: a bounded pool of connections for each peer. It dials only
 // peers that QUIC is connected to, at the same address, so QUIC alone resolves names and decides
@@ -29,6 +47,8 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   // Closes stalled, revoked and surplus connections, and keeps one to every reachable peer.
   void maintain();
   void close(const Error& reason);
+  // A client's retry can arrive on any loop, so the pools of all loops must fall back together.
+  void fall_back_with(const TcpPool& home) { broken_ = home.broken_; }
 
   // The peers that repeatedly failed on TCP, with the reason.
   std::map<NodeId, std::string> fallbacks() const;
@@ -44,6 +64,7 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
     std::size_t waiting_count = 0;
     unsigned failure_count = 0;  // since the last successful handshake
     std::string failure;
+    std::uint64_t broken_streams_seen = 0;
     Instant retry_at{};
     Signal changed;
   };
@@ -59,9 +80,11 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   void note_failure(NodeId node, Peer& peer, const Error& reason);
   void note_broken_streams(NodeId node, Peer& peer);
   void fall_back(NodeId node, Peer& peer, const Error& reason);
+  void follow_other_loops(NodeId node, Peer& peer);
   static void close_idle(Peer& peer);
 
   std::shared_ptr<TcpLane> lane_;
+  std::shared_ptr<BrokenStreams> broken_ = std::make_shared<BrokenStreams>();
   std::optional<TcpProtocol> protocol_;
   std::map<NodeId, Peer> peers_;  // never erased: coroutines refer to the entries
   std::uint64_t stream_count_ = 0;
