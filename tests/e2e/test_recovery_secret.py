@@ -73,6 +73,31 @@ class OneMachine(OneServerTest):
         )
         self.ledger.verify(self.s3)
 
+    def test_a_write_off_warns_until_the_secret_is_entered_or_replaced(self):
+        confirm_secret(self.run_admin, self.secret)
+        self.restart_without("keyring", "key_missing")
+        self.cli("kms", "rotate")
+        self.cli("kms", "retire", "default", 1, "--force", "--yes")
+        self.wait_for_problem("may be lost", code="recovery_secret")
+        self.cli("kms", "export", "export")
+        self.cli("kms", "import", "export")
+        self.assertIn("may be lost", self.problems(code="recovery_secret"))
+        self.cli("secret", "confirm", self.secret)
+        self.wait_for("the warning ends", lambda: not self.problems(code="recovery_secret"))
+
+        self.restart_without("secrets.seal", "sealing_key_missing")
+        self.cli("kms", "reseal", "--discard-lost")
+        self.wait_for_problem("may be lost", code="recovery_secret")
+        confirm_secret(self.run_admin, self.base / "second", "--replace")
+        self.wait_for("the warning ends", lambda: not self.problems(code="recovery_secret"))
+
+    def restart_without(self, name, code):
+        self.stop()
+        for path in harness.find_files(self.home, name):
+            path.unlink()
+        self.server = self.spawn(self.server.args, {})
+        self.wait_for_problem("key", code=code)
+
     def create_on_a_terminal(self):
         keyboard, terminal = pty.openpty()
         for descriptor in (keyboard, terminal):

@@ -15,6 +15,13 @@
 namespace predastore::features {
 namespace {
 
+// The public key of a secret that may be lost.
+constexpr meta::Setting<std::string> kUnprovenSecret{"kms/unproven_secret"};
+
+constexpr cluster::Advice kUnprovenSecretAdvice{
+    "recovery_secret",
+    "If you have the secret, enter it in `predastore secret confirm`. Otherwise replace it.",
+    "secret create --replace"};
 constexpr cluster::Advice kCreateSecretAdvice{
     "recovery_secret", "Create the recovery secret, and keep it away from the nodes.",
     "secret create"};
@@ -128,6 +135,11 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
     }
     co_return health;
   }
+  PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(parts->host.meta, deadline));
+  if (unproven == kit.record.public_key)
+    warn(kUnprovenSecretAdvice,
+         "the recovery secret may be lost, because a key that it restores was written off. The "
+         "drives and new backups still need that secret");
   PREDA_CO_TRY(const auto state, co_await describe_secret(parts, kit, deadline));
   if (!state.has_ca) warn(kSecretLacksCaAdvice, "the recovery secret does not restore the CA");
   if (!state.pending_nodes.empty())
@@ -212,6 +224,24 @@ void attach_recovery_secret(Registry& registry, const Host& host, Shared& shared
 void count_kit_as_export(const Shared& shared, kms::MasterKey& key) {
   for (kms::KeyVersion& version : key.versions)
     version.is_exported |= shared.recovery->covers(version.reference);
+}
+
+Task<Result<void>> record_abandoned_key(const admin::FeatureCall<Shared>& call,
+                                        std::string key_id) {
+  PREDA_CO_TRY(const auto kit, co_await call.feature.recovery->fetch_kit(call.deadline()));
+  if (!kit.has(key_id)) co_return Result<void>{};
+  co_return co_await kUnprovenSecret.put(call.meta, kit.record.public_key, call.deadline());
+}
+
+Task<Result<void>> record_supplied_keys(const admin::FeatureCall<Shared>& call,
+                                        std::vector<std::string> key_ids) {
+  PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(call.meta, call.deadline()));
+  if (!unproven) co_return Result<void>{};
+  PREDA_CO_TRY(const auto kit, co_await call.feature.recovery->fetch_kit(call.deadline()));
+  for (const kms::KitItem& item : kit.items) {
+    if (!item.name.empty() && std::ranges::count(key_ids, item.id) == 0) co_return Result<void>{};
+  }
+  co_return co_await kUnprovenSecret.clear(call.meta, call.deadline());
 }
 
 bool reports_recovery_secret(const Host& host, const Shared& shared) {

@@ -169,6 +169,13 @@ Task<Result<void>> rotate_sealing_key(const KeyCall& call) {
 
 Task<Result<api::ResealedSecrets>> reseal_secrets(const KeyCall& call, api::ResealSecrets request) {
   using Unreadable = kms::ResealPass::Unreadable;
+  if (request.discard_lost) {
+    PREDA_CO_TRY(const auto record, co_await call.feature.sealing->fetch_record(call.deadline()));
+    for (const std::string& id : record.key_ids) {
+      if (call.feature.sealing->present().find(id) != nullptr) continue;
+      PREDA_CO_CHECK(co_await record_abandoned_key(call, id));
+    }
+  }
   PREDA_CO_CHECK(co_await rotate_sealing_key(call));
   kms::ResealPass pass{call.env.clock, call.meta, *call.feature.sealing,
                        request.discard_lost ? Unreadable::discard : Unreadable::fail};
@@ -356,6 +363,9 @@ Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireM
     PREDA_CO_CHECK(co_await wait_for_journal_key(call, name, request.force));
   }
   if (request.dry_run) co_return master_key_body(key, counts);
+  if (is_lost) {
+    PREDA_CO_CHECK(co_await record_abandoned_key(call, version->reference));
+  }
   PREDA_CO_CHECK(co_await call.feature.keys->retire(name, call.deadline(kKmsTimeout), is_lost));
   PREDA_CO_TRY(key, co_await fetch_master_key(call, request.name));
   co_return master_key_body(key, counts);
@@ -397,6 +407,7 @@ Task<Result<api::KeyringImport>> import_keyring(const KeyCall& call, api::Import
   PREDA_CO_TRY(const kms::Keyring keyring, kms::decode_keyring(text.reveal()));
   std::vector<std::string> ids;
   for (const kms::KeyringEntry& entry : keyring.entries) ids.push_back(entry.id);
+  PREDA_CO_CHECK(co_await record_supplied_keys(call, ids));
   PREDA_CO_CHECK(co_await call.feature.keys->mark_exported(std::move(ids), call.deadline()));
   co_return api::KeyringImport{imported.added, imported.present, imported.retired};
 }

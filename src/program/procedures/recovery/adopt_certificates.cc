@@ -210,7 +210,10 @@ class CertificatePlanner {
     PREDA_TRY(const auto authority, crypto::CertificateAuthority::create(config_.cluster_id));
     plan_.is_new_ca = true;
     plan_.next_steps.emplace_back(
-        "when the node runs, `predastore status` shows how a recovery secret protects the new CA");
+        identity_.keys.kit.exists()
+            ? "when the node runs, enter the recovery secret in `predastore secret confirm`. If it "
+              "is lost, run `predastore secret create --replace`"
+            : "when the node runs, protect the new CA with `predastore secret create`");
     return issue(authority, "a new CA", true);
   }
 
