@@ -79,6 +79,8 @@ class OneMachine(OneServerTest):
         self.cli("kms", "rotate")
         self.cli("kms", "retire", "default", 1, "--force", "--yes")
         self.wait_for_problem("may be lost", code="recovery_secret")
+        _, message = outcome(self.s3.get_object, Bucket="data", Key="object-100")
+        self.assertIn("written off", message)
         self.cli("kms", "export", "export")
         self.cli("kms", "import", "export")
         self.assertIn("may be lost", self.problems(code="recovery_secret"))

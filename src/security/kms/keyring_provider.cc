@@ -171,7 +171,7 @@ Task<void> KeyringProvider::fetch_missing(std::set<std::string> needed, Instant 
   if (!needed.empty() && needed != missing_)
     telemetry::log_error(
         fmt::format("failed to find {}s on any reachable node; requests that need them get 503. "
-                    "Restore them with `predastore kms import`",
+                    "Restore them with `predastore secret confirm` or `predastore kms import`",
                     kind_.noun),
         {{"key_ids", fmt::format("{}", fmt::join(needed, " "))}});
   missing_ = std::move(needed);

@@ -184,8 +184,8 @@ void print_resealed(const api::ResealedSecrets& result) {
         "Run `predastore key rotate ID` for each access key, and set the other credentials "
         "again.\n");
   fmt::print(
-      "The secrets have a new sealing key.\nWithout a recovery secret, run `predastore kms export "
-      "FILE`.\n");
+      "The secrets have a new sealing key.\nWithout a recovery secret, run `predastore secret "
+      "create` once, or export the keyring again.\n");
 }
 
 void add_reseal_command(Command& group) {

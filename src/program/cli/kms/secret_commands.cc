@@ -124,8 +124,8 @@ void print_confirmation(const node::Config& config, const api::RecoverySecret& s
     if (state.peer_public_key != public_key && state.pending_nodes.empty())
       fmt::print("Next, restart each peer with this secret in PREDASTORE_CLUSTER_SECRET.\n");
   } else if (drives::is_home_on_data_disk(config) && node::drives_of(config).size() > 1) {
-    fmt::print("To start without the disk of {}, the node now needs {}.\n", config.path,
-               crypto::kRecoverySecretVariable);
+    fmt::print("If the disk of {} is lost, `recover` and `server DIR...` now need {}_FILE.\n",
+               config.path, crypto::kRecoverySecretVariable);
   }
 }
 

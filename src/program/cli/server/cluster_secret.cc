@@ -39,7 +39,8 @@ Result<crypto::Secret> load_secret_text(const std::string& file) {
   // The error omits the name, in case the secret itself was passed instead of a file.
   const auto failure = [] {
     return make_error(ErrorCode::InvalidArgument, "cannot read the file with the secret: " +
-                                                      std::generic_category().message(errno));
+                                                      std::generic_category().message(errno) +
+                                                      ". Specify a file, or - for standard input");
   };
   std::string text;
   if (file == "-" && ::isatty(STDIN_FILENO) != 0) {

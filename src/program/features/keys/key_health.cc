@@ -20,7 +20,9 @@ constexpr cluster::Advice kKeyringOnDriveAdvice{
     "kms status"};
 constexpr cluster::Advice kKeyMissingAdvice{
     "key_missing",
-    "Check the node's keyring file. If no node has the key, import an exported keyring.",
+    "Check the node's keyring file and free space. If no node has the key, enter the recovery "
+    "secret in `predastore secret confirm`, or import an export. `predastore kms retire --force` "
+    "writes off a lost key.",
     "kms status"};
 constexpr cluster::Advice kKeyProviderAdvice{
     "key_provider",

@@ -34,8 +34,8 @@ constexpr cluster::Advice kSecretLacksCaAdvice{
     "secret confirm"};
 constexpr cluster::Advice kSecretPendingAdvice{
     "recovery_incomplete",
-    "Start or remove the nodes that are down; the others need about a minute. Keep any previous "
-    "secret until then."};
+    "A running node needs about a minute, and free space on every drive. Start or remove any node "
+    "that is down. Keep any previous secret until then."};
 constexpr cluster::Advice kReplacedPeerSecretAdvice{
     "recovery_incomplete",
     "Restart each peer with the new secret. To keep the old one, enter it in `predastore secret "

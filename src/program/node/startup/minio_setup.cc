@@ -125,7 +125,7 @@ Task<Result<void>> MinioSetup::create_master_key() {
   if (key || key.error().code == ErrorCode::AlreadyExists) {
     telemetry::log_warn(
         "used only the name in MINIO_KMS_SECRET_KEY. The master key was generated, and the "
-        "variable cannot restore it. Back up the keyring with `predastore kms export`",
+        "variable cannot restore it. Save a recovery secret; see `predastore secret --help`",
         {{"key", request.name}});
     co_return Result<void>{};
   }

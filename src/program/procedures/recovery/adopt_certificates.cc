@@ -280,17 +280,18 @@ class CertificatePlanner {
   Error unauthorized() const {
     return make_error(
         ErrorCode::Unauthorized,
-        fmt::format("node {0} has lost its key, and its drives do not authorize a "
-                    "machine to join the other nodes. Nothing was changed.\n"
-                    "If you have confirmed a recovery secret, add --secret-file FILE.\n"
-                    "Otherwise, on the machine with ca.key, run:\n  {1}\n"
-                    "Copy {0}.pem, {0}.key and ca.pem to this machine, and add "
-                    "--certificate {0}.pem to this command.\n"
-                    "With a backup of ca.key and ca.pem, add --ca DIR instead. With "
-                    "a peer list, set PREDASTORE_CLUSTER_SECRET.\n"
-                    "If ca.key is lost, add --new-ca on one node. Every other node "
-                    "then needs a new certificate and a restart",
-                    config_.node_name, issue_command(own())));
+        fmt::format(
+            "node {0} has lost its key, and its drives do not authorize a "
+            "machine to join the other nodes. Nothing was changed.\n"
+            "If this node has run with a confirmed recovery secret, add --secret-file FILE.\n"
+            "Otherwise, on the machine with ca.key, run:\n  {1}\n"
+            "Copy {0}.pem, {0}.key and ca.pem to this machine, and add "
+            "--certificate {0}.pem to this command.\n"
+            "With a backup of ca.key and ca.pem, add --ca DIR instead. With "
+            "a peer list, set PREDASTORE_CLUSTER_SECRET.\n"
+            "If ca.key is lost, add --new-ca on one node. Every other node "
+            "then needs a new certificate and a restart",
+            config_.node_name, issue_command(own())));
   }
 
   std::string issue_command(const node::NodeEntry& entry) const {

@@ -33,7 +33,14 @@ Result<AdoptedKit> open_adopted_kit(const AdoptionOptions& options, const node::
   AdoptedKit found{load_node_kit(config)};
   if (options.backup) found.kit.merge(options.backup->kit);
   if (options.recovery_key) {
-    PREDA_TRY(found.opened, kms::open_kit(found.kit, *options.recovery_key));
+    Result<kms::OpenKit> opened = kms::open_kit(found.kit, *options.recovery_key);
+    if (!opened && !found.kit.exists() && !options.backup &&
+        !options.recovery_key->is_for_other_cluster(config.cluster_id))
+      return make_error(opened.error().code,
+                        opened.error().detail +
+                            ". Omit the secret. If this node was down at the confirmation, adopt "
+                            "the first machine, and use its CA with --certificate or --ca");
+    PREDA_TRY(found.opened, std::move(opened));
   }
   return found;
 }

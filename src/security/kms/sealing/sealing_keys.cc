@@ -24,7 +24,8 @@ std::optional<SealingRecord> SealingRecord::decode(std::string_view text) {
 Error unreadable_secrets(const Error& cause) {
   return make_error(ErrorCode::Unavailable,
                     "cannot decrypt the cluster's secrets: " + cause.detail +
-                        ". Start all nodes with their drives, or run `predastore kms import FILE`. "
+                        ". Start all nodes with their drives, or run `predastore secret confirm` "
+                        "or `predastore kms import FILE`. "
                         "If the key is lost, see `predastore kms reseal --help`");
 }
 
