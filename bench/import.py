@@ -217,7 +217,11 @@ class ImageServer(stores.Store):
 @dataclasses.dataclass(frozen=True)
 class Sample:
     seconds: float
+    cpu_seconds: float  # including MinIO's
     memory_mib: float
+
+    def __str__(self) -> str:
+        return f"{self.seconds:.1f} s, {self.cpu_seconds:.1f} CPU s, {self.memory_mib:.0f} MiB"
 
 
 def measure_switch(
@@ -226,18 +230,19 @@ def measure_switch(
     """Stop MinIO, and return the medians of the online import, the conversion and the move."""
     expected = stores.client(minio).versions(bucket)
 
-    def measure(method: str) -> tuple[float, float]:
+    def measure(method: str) -> tuple[float, float, float]:
         with stores.new_site(site.directory) as own:
             own.host_count = site.host_count  # MinIO keeps its address
             parent = None if method == "import" else own.directory / "source"
             if parent:
                 shutil.copytree(minio.directory, parent)
             subprocess.run(["sync", "--file-system", own.directory], check=True)
-            start = time.monotonic()
+            start, cpu_before = time.monotonic(), minio.cpu_seconds()
             server = ImageServer(own, options.binary, parent, moves=method == "move")
             if not parent:
                 server.import_from(minio)
-            sample = time.monotonic() - start, server.peak_memory_mib()
+            cpu_seconds = server.cpu_seconds() + minio.cpu_seconds() - cpu_before
+            sample = time.monotonic() - start, cpu_seconds, server.peak_memory_mib()
             if not expected or stores.client(server).versions(bucket) != expected:
                 raise RuntimeError(f"the copy of {bucket} differs from its source")
         return sample
@@ -276,8 +281,7 @@ def compare_conversion(
                 fill(minio, options.binary, load.bucket, size, load.objects, load.transfers)
             online, copy, move = samples = measure_switch(site, options, minio, load.bucket)
         ratios = online.seconds / copy.seconds, copy.seconds / move.seconds
-        cells = [f"{each.seconds:.1f} s, {each.memory_mib:.0f} MiB" for each in samples]
-        cells += [f"{ratio:.2f}" for ratio in ratios]
+        cells = [*map(str, samples), *(f"{ratio:.2f}" for ratio in ratios)]
         print(f"| {load.objects:,} × {load.title} | {' | '.join(cells)} |", flush=True)
         met.append(ratios[0] >= 1 and ratios[1] >= MOVE_SPEED_MIN)
         excess.append(copy.memory_mib - online.memory_mib)
