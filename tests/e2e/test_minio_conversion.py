@@ -115,6 +115,8 @@ class Conversion(ConversionTest):
         shutil.rmtree(self.drives[0])
         self.drives[0].mkdir()
         before = self.minio_files()
+        forgotten = {"MINIO_VOLUMES": " ".join(map(str, self.drives[1:]))}
+        self.assertIn("2+2 becomes 1+2", self.command("server", code=1, **forgotten))
         first = self.start()
         self.wait_for("the copy", lambda: re.search("convert(ing|ed) MinIO", self.read_log()))
         kill(first)
@@ -221,7 +223,7 @@ class Conversion(ConversionTest):
         self.assertEqual(contents(self.store), self.expected | {"photos": {}})
         self.expect_finding("the conversion omitted: 2")
         listed = self.execute([BINARY, "import", "differences", "photos"], self.variables())
-        self.assertIn("large", listed.stdout)
+        self.assertRegex(listed.stdout, "(?s)large.*Upload any listed objects again")
 
     def test_plain_files_are_removed_only_if_all_were_converted(self):
         drive = self.base / "fs"
@@ -278,8 +280,10 @@ class Conversion(ConversionTest):
         self.assertEqual(self.minio_files(), before)
         disks.mount("-o", "remount,size=2g", volume)
         # With its admin port taken, the start ends after the plan and before the copy.
+        # On 127.0.0.1, the node would choose another port.
+        host = {"PREDASTORE_HOST": "127.0.0.2", "PREDASTORE_LISTEN": f":{self.port}"}
         with socket.create_server(("", self.port - 1200)):
-            self.command("server", code=1, PREDASTORE_HOST="127.0.0.2")
+            self.assertIn("already in use", self.command("server", code=1, **host))
         size = shutil.disk_usage(volume).used + 110 * MIB  # a drive reserves 64 MiB
         disks.mount("-o", f"remount,size={size}", volume)
         self.assertIn("next start resumes", self.command("server", code=1))

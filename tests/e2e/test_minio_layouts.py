@@ -2,6 +2,7 @@
 """Volumes that are nearly full, have much parity, or contain more than MinIO's files convert."""
 
 import os
+import re
 import shutil
 
 import disks
@@ -39,6 +40,47 @@ class Layouts(ConversionTest):
             shutil.rmtree(drive / ".predastore")
         self.serve()
         self.assertEqual(contents(self.store), expected)
+
+    def recover_without(self, lost, *flags):
+        server = self.serve()
+        self.expect_log("predastore recover")
+        self.remove("--yes")
+        kill(server)
+        for drive in lost:
+            shutil.rmtree(drive / ".predastore")
+        message = self.command("server", code=1)
+        advice = re.search(r"`predastore ([^`]*recover[^`]*)`", message)
+        self.assertTrue(advice, message)
+        self.command(*advice[1].split(), *flags, "--yes")
+        self.serve()
+        self.assertEqual(contents(self.store), self.expected)
+
+    def test_all_data_is_recovered_without_the_first_half_of_the_drives(self):
+        self.write_volumes(drives=6)
+        self.recover_without(self.drives[:3], "--allow-missing-drives")
+
+    def test_all_data_is_recovered_without_the_second_half_of_the_drives(self):
+        self.write_volumes(drives=4)
+        self.recover_without(self.drives[2:])
+
+    def test_an_omitted_current_version_is_marked_by_the_plan_and_by_the_copy(self):
+        self.write_volumes()
+        self.minio.start()
+        for key in ("a/1", "a/2"):
+            self.minio.store.put("data", key, os.urandom(MIB))
+        self.minio.kill()
+        parts = self.drives[0].glob("data/a/*/*/part.1")
+        missing, damaged = (part for part in parts if part.stat().st_size >= MIB)
+        missing.unlink()
+        damaged.write_bytes(bytes(damaged.stat().st_size))
+        self.assert_rejected("data/a/.*OLDER")
+        planned = self.advice()
+        message = self.command("server", code=1, **planned)
+        for key in ("a/1", "a/2"):
+            self.assertRegex(message, f'(?m)^  "data/{key}".*OLDER')
+        self.serve(**self.advice(**planned))
+        self.assertEqual(contents(self.store), self.expected)
+        self.expect_log('"versions":32,"omitted":2')
 
     def test_harmless_changes_block_neither_the_start_nor_the_removal(self):
         self.write_volumes()

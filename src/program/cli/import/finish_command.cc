@@ -276,6 +276,8 @@ CommandResult<void> import_differences(ImportClient& client, const std::string& 
   const api::BucketImport& import = list.imports.front();
   if (import.phase == "comparing")
     fmt::print("The comparison is still running, so this list is incomplete.\n");
+  else if (import.finish_id == 0 && import.phase == "finished")
+    fmt::print("The bucket was converted. Upload any listed objects again through S3.\n");
   else if (import.finish_id == 0)
     fmt::print("The bucket has not been compared. `predastore import finish` compares it.\n");
   else if (!import.finish_error.empty())

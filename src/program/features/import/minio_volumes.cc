@@ -22,7 +22,8 @@ constexpr cluster::Advice kMovedFilesAdvice{
 constexpr cluster::Advice kOmittedAdvice{
     "minio_omitted",
     "Keep MinIO's files, which are the only copy. `predastore import differences BUCKET` and the "
-    "log of the conversion name what it omitted."};
+    "log of the conversion name what it omitted. Once you have uploaded all of that again, see the "
+    "guide \"Migrating from MinIO\"."};
 constexpr cluster::Advice kLaterFilesAdvice{
     "minio_omitted", "Upload the changed files through S3, and keep them until then."};
 constexpr cluster::Advice kDataLocationAdvice{"data_location",

@@ -12,17 +12,17 @@ namespace predastore::node {
 // The space that a drive with this much data keeps free.
 std::uint64_t drive_headroom_bytes(std::uint64_t stored_bytes);
 
-// Conflict if these volumes cannot be moved, whatever their space. Blocks.
+// Returns Conflict if anything other than a lack of space prevents a move. Performs blocking I/O.
 Result<void> check_movable(const std::vector<std::string>& volumes,
                            const importer::DirectoryPlan& plan);
-// NoSpace, with the alternatives. Blocks.
+// Returns NoSpace, with the alternatives, if the conversion does not fit. Performs blocking I/O.
 Result<void> check_conversion_space(const std::vector<std::string>& volumes,
                                     const importer::DirectoryPlan& plan, bool is_move);
-// The size of the versions that a move can store twice now. Blocks.
+// Returns how many bytes a move can copy before it must delete source files. Performs blocking I/O.
 std::uint64_t measure_move_window(const std::vector<std::string>& volumes,
                                   const importer::DirectoryPlan& plan);
 
-// A sentence with the estimate and the alternative.
+// Returns a message that estimates the downtime, and names the online import as the alternative.
 std::string describe_downtime(const importer::DirectoryPlan& plan, bool is_move);
 
 }  // namespace predastore::node

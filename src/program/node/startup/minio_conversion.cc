@@ -78,8 +78,8 @@ Task<Result<void>> load_conversion_plan(Environment env, std::vector<std::string
   *plan = *std::move(planned);
   if (volumes.size() > 1 && std::size_t{2} * plan->scheme.parity_shards >= volumes.size())
     plan->notes.emplace_back(
-        "if half of the drives fail, no data is lost, but the server can need `predastore "
-        "recover`");
+        "if half of the drives fail, the objects survive, but the server may need `predastore "
+        "recover` before it starts");
   for (const std::string& note : plan->notes)
     telemetry::log_info("checked MinIO's volumes", {{"note", note}});
   telemetry::log_info(
@@ -433,10 +433,12 @@ class MinioConversion final : private importer::MoveTarget {
     record_.stamps = stamps_;
     record_.is_complete = true;
     PREDA_CO_CHECK(co_await save());
+    const std::uint64_t found = plan_.versions + plan_.omitted_versions();
+    const std::uint64_t omitted = record_.omitted_versions.value_or(0);
     telemetry::log_info("converted MinIO's data",
                         {{"buckets", plan_.buckets.size()},
-                         {"versions", plan_.versions},
-                         {"omitted", record_.omitted_versions.value_or(0)},
+                         {"versions", found - std::min(found, omitted)},
+                         {"omitted", omitted},
                          {"losses", record_.has_losses ? "accepted" : "none"}});
     co_return Result<void>{};
   }

@@ -16,6 +16,7 @@
 #include "importer/directory/server_config.h"
 #include "model/bucket_name.h"
 #include "model/limits.h"
+#include "model/rs_scheme.h"
 #include "volume/encoding/decoding.h"
 #include "volume/key_walk.h"
 #include "volume/system_files.h"
@@ -217,7 +218,8 @@ class DirectoryPlanner {
     for (std::size_t i = 0; i < listed.size(); ++i) {
       const volume::Version& stored = key.versions[i];
       if (!listed[i].obstacle.empty()) {
-        plan_.omitted.add_version(bucket.name, key.name, stored.id, listed[i].obstacle);
+        const char* const warning = i == 0 && listed.size() > 1 ? kOlderVersionWarning : "";
+        plan_.omitted.add_version(bucket.name, key.name, stored.id, warning + listed[i].obstacle);
         continue;
       }
       if (!listed[i].losses.empty()) plan_attributes(bucket, key.name, stored);
@@ -306,9 +308,19 @@ Result<DirectoryPlan> plan_directories(const std::vector<std::string>& paths,
   // The space depends on the scheme, which is known only at the end. Most sources have the default.
   DirectoryPlanner planner{drives, options, scheme_after_minio({}, paths.size())};
   PREDA_TRY(DirectoryPlan plan, planner.run(random));
-  const RsConfig scheme = scheme_after_minio(planner.source_scheme(), paths.size());
-  if (scheme == plan.scheme) return plan;
-  return DirectoryPlanner{drives, options, scheme}.run(random);
+  const std::optional<RsConfig> source = planner.source_scheme();
+  const RsConfig scheme = scheme_after_minio(source, paths.size());
+  if (scheme != plan.scheme) {
+    DirectoryPlanner corrected{drives, options, scheme};
+    PREDA_TRY(plan, corrected.run(random));
+  }
+  if (source && std::cmp_greater(source->width(), paths.size()))
+    plan.losses.add(
+        "the erasure scheme",
+        fmt::format("{} becomes {}, because the command names only {} of {} drives. Name all "
+                    "drives, with an empty one in place of a lost one",
+                    to_text(*source), to_text(scheme), paths.size(), source->width()));
+  return plan;
 }
 
 Result<std::string> fingerprint_directories(const std::vector<std::string>& paths) {

@@ -7,6 +7,10 @@
 
 namespace predastore::importer {
 
+// Precedes the cause if the omitted version is the newest of several.
+inline constexpr const char* kOlderVersionWarning =
+    "it is the current version, so clients may get an OLDER one instead; ";
+
 // What a conversion loses, in the form in which the operator sees and accepts it.
 class Losses {
  public:

@@ -216,8 +216,11 @@ Task<Result<void>> VolumeConversion::add_key(Bucket* bucket, const ListedKey* ke
       converted_ += copy::Amount{1, bytes};
       continue;
     }
+    const bool hides_older =
+        key->versions.size() > 1 && task.version.version_id == key->versions.front().version_id;
+    const char* const warning = hides_older ? kOlderVersionWarning : "";
     if (task.action == copy::Action::copy && !task.version.obstacle.empty()) {
-      omit(*bucket, copy::Outcome::skipped, task.version, task.version.obstacle);
+      omit(*bucket, copy::Outcome::skipped, task.version, warning + task.version.obstacle);
       continue;
     }
     if (batch_.size() >= kConversionBatchItems ||
@@ -225,7 +228,7 @@ Task<Result<void>> VolumeConversion::add_key(Bucket* bucket, const ListedKey* ke
       PREDA_CO_CHECK(co_await dispatch(bucket));
     }
     batch_bytes_ += bytes;
-    batch_.push_back({std::move(task), std::move(parts)});
+    batch_.push_back({std::move(task), std::move(parts), warning});
   }
   co_return Result<void>{};
 }
@@ -303,8 +306,9 @@ Task<Result<void>> VolumeConversion::run_tasks(Bucket* bucket, copy::Action acti
     const copy::TaskResult& result = *next++;
     if (result.outcome == copy::Outcome::done) continue;
     item.parts.reset();
-    omit(*bucket, copy::Outcome::failed, item.task.version,
-         result.detail.empty() ? "it has changed during the conversion" : result.detail);
+    const std::string cause =
+        result.detail.empty() ? "it has changed during the conversion" : result.detail;
+    omit(*bucket, copy::Outcome::failed, item.task.version, item.warning + cause);
   }
   co_return Result<void>{};
 }

@@ -60,6 +60,7 @@ class VolumeConversion {
   struct Item {
     copy::VersionTask task;
     std::shared_ptr<SharedParts> parts;  // null: nothing to delete
+    const char* warning = "";            // precedes the cause of an omission
   };
   struct ListedKey;
   class Lister;

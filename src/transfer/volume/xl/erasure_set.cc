@@ -37,8 +37,10 @@ class Election {
 
   Key conclude() {
     if (!set_.sees_all_writes(witnesses_))
-      return unreadable_key({}, fmt::format("too few drives have readable metadata{}. {}", problem_,
-                                            kUseOnlineImport));
+      return unreadable_key(
+          {}, fmt::format("too few drives have readable metadata{}. Restore the object from a "
+                          "backup, or use `predastore import start URL` if MinIO can still read it",
+                          problem_));
     Key key;
     std::multimap<std::pair<std::int64_t, std::size_t>, Version> ordered;
     for (const auto& [id, candidates] : by_id_) {
