@@ -24,7 +24,7 @@ def fetch(address, path):
         connection.request("GET", path)
         response = connection.getresponse()
         return response.status, response.read().decode()
-    except OSError:
+    except (OSError, http.client.HTTPException):
         return None, ""
     finally:
         connection.close()

@@ -54,6 +54,12 @@ class ConversionTest(DeclaredServerTest):
         self.minio.kill()
         self.use(self.minio.drives)
 
+    def restart_minio(self):
+        """MinIO can accept the root key before it has loaded its users."""
+        self.minio.start()
+        app = self.minio.store.replace(access_key="app", secret_key="app-secret")
+        self.wait_for("MinIO's users", lambda: app.request("GET", "").status == 200)
+
     def use(self, drives):
         self.drives = drives
         self.port = harness.free_s3_port(1)
@@ -146,14 +152,14 @@ class Conversion(ConversionTest):
         server = self.serve()
         self.store.call("DELETE", "empty")  # MinIO's directory must not bring it back
         kill(server)
-        self.minio.start()
+        self.restart_minio()
         self.assertEqual(contents(self.minio.store), self.expected)
         self.minio.kill()
         kill(self.serve())
         del self.expected["empty"]
         consent = {}
         for key in ("first", "second"):
-            self.minio.start()
+            self.restart_minio()
             self.minio.store.put("photos", key, b"later")
             self.minio.kill()
             message = self.command("server", code=1, **consent)
@@ -181,7 +187,7 @@ class Conversion(ConversionTest):
             job = self.spawn(["./mc", "ls", "local"], self.variables(), "job")
             self.expect_log("waiting for the server", "job")
             self.assertIsNone(job.poll())
-            self.minio.start()
+            self.restart_minio()
             self.minio.store.put("photos", "during", b"the copy")
             self.expected = contents(self.minio.store)
             self.minio.kill()

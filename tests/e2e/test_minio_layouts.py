@@ -65,7 +65,7 @@ class Layouts(ConversionTest):
 
     def test_an_omitted_current_version_is_marked_by_the_plan_and_by_the_copy(self):
         self.write_volumes()
-        self.minio.start()
+        self.restart_minio()
         for key in ("a/1", "a/2"):
             self.minio.store.put("data", key, os.urandom(MIB))
         self.minio.kill()
@@ -84,7 +84,7 @@ class Layouts(ConversionTest):
 
     def test_harmless_changes_block_neither_the_start_nor_the_removal(self):
         self.write_volumes()
-        self.minio.start()
+        self.restart_minio()
         old = self.minio.store
         parts = {1: os.urandom(5 * MIB), 2: b"last"}
         old.put_parts("photos", "upload", parts, {"x-amz-checksum-algorithm": "SHA256"})
