@@ -98,7 +98,7 @@ class OneMachine(OneServerTest):
         for path in harness.find_files(self.home, name):
             path.unlink()
         self.server = self.spawn(self.server.args, {})
-        self.wait_for_problem("key", code=code)
+        self.wait_for_status(lambda status: code in str(status), partial=True)
 
     def create_on_a_terminal(self):
         keyboard, terminal = pty.openpty()
