@@ -256,7 +256,7 @@ void add_upkeep(Page& page, const repair::UpkeepStatus& upkeep) {
   page.counter("predastore_reconcile_passes_total", "Completed reconcile passes.",
                upkeep.reconcile.passes);
   page.counter("predastore_reconcile_missing_total",
-               "Missing shards found by reconcile passes on this node.",
+               "Missing shards found by reconciles and sweeps on this node.",
                upkeep.reconcile.shards_missing_total);
   page.gauge("predastore_reconcile_running", "1 while a reconcile pass is running.",
              upkeep.reconcile.is_running ? 1 : 0);

@@ -302,6 +302,8 @@ void Audit::finish(AuditPass& pass) {
     const std::uint64_t count = status_.sweep.removed - removed_before_;
     removed_before_ = status_.sweep.removed;
     if (count > 0) telemetry::log_info("deleted orphaned shards", {{"count", count}});
+    if (!done.finds_missing && done.shards_missing > 0)
+      telemetry::log_warn("queued missing shards for repair", {{"count", done.shards_missing}});
   }
   if (!done.finds_missing) return;
   ReconcileStatus& reconcile = status_.reconcile;
