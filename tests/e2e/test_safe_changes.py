@@ -146,15 +146,23 @@ class SafeChanges(OneServerTest):
         self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
 
     def test_a_node_restarts_with_an_invalid_file_and_applies_its_correction(self):
-        file = self.write("[users.app]")
+        file = self.write(f'[users.app]\n[targets.A]\nurl = "{self.endpoint()}"\nsigned = false')
         self.start(PREDASTORE_APPLY=file, PREDASTORE_BUCKETS="")
         self.start(PREDASTORE_APPLY=self.write('[users.app]\ngroups = "no"'))
         self.wait_for_problem("group no", code="apply_file")
-        self.start(PREDASTORE_APPLY=self.write("[buckets.data"))
+        self.start(
+            PREDASTORE_APPLY=self.write("[buckets.data"),
+            MINIO_NOTIFY_WEBHOOK_ENABLE_A="on",
+            MINIO_NOTIFY_WEBHOOK_ENDPOINT_A=f"http://localhost:{self.port}",
+        )
+        (target,) = self.query("target", "ls")["targets"]
+        self.assertIn("127.0.0.1", target["address"])
         self.wait_for_problem("toml:1:", code="apply_file")
         self.stop()
         file.unlink()
-        self.spawn([harness.BINARY, "server", "--config", self.config, "--apply", file], {})
+        command = [harness.BINARY, "server", "--config", self.config, "--apply", file]
+        self.assertEqual(self.execute(command, {"PREDASTORE_BUCKETS": "Bad_Name"}).returncode, 2)
+        self.spawn(command, {})
         self.wait_for_probe(1, "health")
         self.wait_for_problem("apply.toml", code="apply_file")
         self.assertEqual(self.s3.list_buckets()["Buckets"], [])

@@ -174,6 +174,8 @@ Result<void> load_declarations(const ServerFlags& flags,
     startup.manifest = std::make_shared<const admin::api::Manifest>(std::move(manifest));
   startup.apply_file = watched_apply_file(flags.apply_file, variables, buckets, startup.manifest);
   if (loaded) return {};
+  admin::api::Manifest of_variable;  // no edit of the file could correct its errors
+  PREDA_CHECK(add_declared_buckets(buckets, of_variable));
   if (startup.apply_file == nullptr || !is_node_restart(flags, directories)) return loaded.error();
   const std::string& report = loaded.error().detail;
   startup.apply_file->read_error = report.substr(0, report.find('\n'));

@@ -62,8 +62,8 @@ class DeferredTargets final : public PeriodicTask {
   Task<Result<void>> store(Instant deadline) {
     const node::Config& config = host_.options.config;
     PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
-    if (const api::Manifest* webhooks = config.startup.minio.webhooks.get()) {
-      PREDA_CO_CHECK(co_await store_minio_targets(host_.env, &host_.meta, state, webhooks));
+    if (config.startup.minio.webhooks != nullptr) {
+      PREDA_CO_CHECK(co_await store_minio_targets(host_.env, &host_.meta, state, &config.startup));
     }
     if (config.startup.manifest == nullptr) co_return Result<void>{};
     admin::DeclaredNotifications declared{host_.env, host_.meta, config.region, state,
@@ -98,7 +98,7 @@ void keep_jetstream(const events::Target& stored, std::string& url) {
 
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,
                                       const access::AccessState& state,
-                                      const std::string& minio_name, api::TargetSettings settings) {
+                                      const std::string& minio_name, api::TargetSettings settings, bool is_file_unread) {
   const Instant deadline = env.clock.now() + kMinioTargetTimeout;
   PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
   PREDA_CO_CHECK(
@@ -112,6 +112,10 @@ Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsServ
   const std::string_view type = events::name_of(url.type);
   const std::string name = admin::stored_target_name(minio_name, type, type_of);
   if (const events::Target* stored = plan.find(name)) {
+    if (is_file_unread) {
+      telemetry::log_warn("ignored MinIO variables for a target that the invalid apply file may declare", {{"target", name}});
+      co_return Result<void>{};
+    }
     PREDA_CO_TRY(const auto before, events::parse_target_url(stored->url));
     // Credentials belong to their host. Rejecting the change would keep events going there.
     if (url.recipients != before.recipients) {
@@ -132,10 +136,11 @@ Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsServ
 
 Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* meta,
                                        access::AccessStatePtr state,
-                                       const api::Manifest* declared) {
-  for (const auto& entry : *declared->targets) {
+                                       const node::StartupOptions* startup) {
+  const bool is_file_unread = startup->apply_file && !startup->apply_file->read_error.empty();
+  for (const auto& entry : *startup->minio.webhooks->targets) {
     const std::string& name = entry.first;
-    Result<void> stored = co_await store_minio_target(env, *meta, *state, name, entry.second);
+    Result<void> stored = co_await store_minio_target(env, *meta, *state, name, entry.second, is_file_unread);
     if (stored) continue;
     if (stored.error().code == ErrorCode::Unsupported) {
       telemetry::log_warn("deferred a target from MinIO variables until the upgrade has finished",

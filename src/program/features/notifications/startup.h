@@ -9,7 +9,7 @@ namespace predastore::features {
 // retry can resolve, and logs the others, so that they cannot prevent a start.
 Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* meta,
                                        access::AccessStatePtr state,
-                                       const admin::api::Manifest* declared);
+                                       const node::StartupOptions* startup);
 
 // A node that starts during an upgrade stores these targets, and the notification settings of its
 // apply file, when the feature level has risen.

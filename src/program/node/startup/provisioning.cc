@@ -94,9 +94,9 @@ class Provisioner {
     if (wanted_.encrypts_by_default.has_value()) {
       PREDA_CO_CHECK(co_await set_encryption(*wanted_.encrypts_by_default));
     }
-    if (const auto* webhooks = wanted_.minio.webhooks.get()) {
+    if (wanted_.minio.webhooks != nullptr) {
       PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
-      PREDA_CO_CHECK(co_await features::store_minio_targets(env_, &node_.meta(), state, webhooks));
+      PREDA_CO_CHECK(co_await features::store_minio_targets(env_, &node_.meta(), state, &wanted_));
     }
     if (scope == ProvisionScope::before_conversion) co_return co_await minio_.create_master_key();
     if (wanted_.manifest != nullptr) {
