@@ -45,7 +45,7 @@ class Protection(StorageTest):
         page = self.open("users")
         expect(rows(page, "Users").filter(has_text="former")).to_contain_text("Disabled")
         go(page, "keys")
-        expect(rows(page, "Access keys").filter(has_text=key)).to_contain_text("Owner disabled")
+        expect(rows(page, "Access keys").filter(has_text=key)).to_contain_text("Suspended")
 
     def test_incomplete_uploads_are_shown_and_aborted(self):
         upload = {"Bucket": self.bucket("parts"), "Key": "a+b 100%/ü"}

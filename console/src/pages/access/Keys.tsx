@@ -214,7 +214,7 @@ function detailColumns(keys: Key[]): Column<Key>[] {
 function stateOf(key: Key): string {
   if (isExpired(key)) return "expired";
   if (!key.isActive) return "disabled";
-  return key.details?.isOwnerDisabled ? "owner_disabled" : "enabled";
+  return key.details?.isOwnerDisabled ? "suspended" : "enabled";
 }
 
 function Limit({ accessKey: key }: { accessKey: Key }) {
