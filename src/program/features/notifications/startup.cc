@@ -98,7 +98,8 @@ void keep_jetstream(const events::Target& stored, std::string& url) {
 
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,
                                       const access::AccessState& state,
-                                      const std::string& minio_name, api::TargetSettings settings, bool is_file_unread) {
+                                      const std::string& minio_name, api::TargetSettings settings,
+                                      bool is_file_unread) {
   const Instant deadline = env.clock.now() + kMinioTargetTimeout;
   PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
   PREDA_CO_CHECK(
@@ -113,7 +114,9 @@ Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsServ
   const std::string name = admin::stored_target_name(minio_name, type, type_of);
   if (const events::Target* stored = plan.find(name)) {
     if (is_file_unread) {
-      telemetry::log_warn("ignored MinIO variables for a target that the invalid apply file may declare", {{"target", name}});
+      telemetry::log_warn(
+          "ignored MinIO variables for a target that the invalid apply file may declare",
+          {{"target", name}});
       co_return Result<void>{};
     }
     PREDA_CO_TRY(const auto before, events::parse_target_url(stored->url));
@@ -140,7 +143,8 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
   const bool is_file_unread = startup->apply_file && !startup->apply_file->read_error.empty();
   for (const auto& entry : *startup->minio.webhooks->targets) {
     const std::string& name = entry.first;
-    Result<void> stored = co_await store_minio_target(env, *meta, *state, name, entry.second, is_file_unread);
+    Result<void> stored =
+        co_await store_minio_target(env, *meta, *state, name, entry.second, is_file_unread);
     if (stored) continue;
     if (stored.error().code == ErrorCode::Unsupported) {
       telemetry::log_warn("deferred a target from MinIO variables until the upgrade has finished",
