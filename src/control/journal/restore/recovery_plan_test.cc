@@ -114,7 +114,7 @@ TEST_F(RecoveryChoice, a_gap_names_the_drives_of_other_nodes_before_the_loss) {
   add_segment(21, 25, 1);
   add_segment(26, 30, 1);
   EXPECT_THAT(plan().error().detail,
-              ::testing::ContainsRegex("--drive DIR.*meta restore --from-drives --until 21"));
+              ::testing::ContainsRegex("--drive DIR.*--until 21 to .meta restore"));
 }
 
 TEST_F(RecoveryChoice, the_operator_chooses_between_diverged_sources) {

@@ -97,8 +97,8 @@ Result<void> check_end(const Catalog& catalog, const PieceName& end,
         ErrorCode::Corruption,
         fmt::format(
             "the journal has a gap after entry {} ({}), and continues to entry {} ({}): {}. {}. To "
-            "accept the loss of all changes from the gap on, run `meta restore --from-drives "
-            "--until {}`",
+            "accept the loss of all changes from the gap on, add --until {} to `meta restore "
+            "--from-drives`",
             end.last, time_of(end), evidence->last, time_of(*evidence), defect, kFindDrives,
             end.last + 1));
   if (following != nullptr)

@@ -193,7 +193,9 @@ int create_secret(const ClusterChoice& cluster, const SecretOptions& options) {
     if (::isatty(STDOUT_FILENO) != 0 && ::isatty(STDIN_FILENO) != 0) {
       fmt::print("Save this secret away from the nodes, and then enter the saved copy.\n");
       const int code = confirm_secret(cluster, options);
-      if (code != kExitOk) fmt::print(stderr, "To try again, run `predastore secret confirm`.\n");
+      if (code != kExitOk)
+        fmt::print(stderr, "To try again, run `predastore secret confirm{}`.\n",
+                   options.replaces ? " --replace" : "");
       return code;
     }
   }

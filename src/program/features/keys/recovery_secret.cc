@@ -138,7 +138,7 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
   PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(parts->host.meta, deadline));
   if (unproven == kit.record.public_key)
     warn(kUnprovenSecretAdvice,
-         "the recovery secret may be lost, because a key that it restores was written off. The "
+         "the recovery secret may be lost, because a key that it restores was declared lost. The "
          "drives and new backups still need that secret");
   PREDA_CO_TRY(const auto state, co_await describe_secret(parts, kit, deadline));
   if (!state.has_ca) warn(kSecretLacksCaAdvice, "the recovery secret does not restore the CA");

@@ -212,7 +212,7 @@ class CertificatePlanner {
     plan_.next_steps.emplace_back(
         identity_.keys.kit.exists()
             ? "when the node runs, enter the recovery secret in `predastore secret confirm`. If it "
-              "is lost, run `predastore secret create --replace`"
+              "is lost, see \"The secret is lost\" in the guide \"Recovery\""
             : "when the node runs, protect the new CA with `predastore secret create`");
     return issue(authority, "a new CA", true);
   }
