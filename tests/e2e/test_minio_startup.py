@@ -5,6 +5,7 @@ import socket
 
 from botocore.exceptions import ClientError
 
+import disks
 import harness
 from declared_server import (
     ACCESS_KEY,
@@ -165,6 +166,17 @@ class MinioStartup(DeclaredServerTest):
         self.assertTrue(self.has_profile())
         names = [path.name for path in (self.base / "volume").iterdir()]
         self.assertCountEqual(names, [".lock", ".predastore"])
+
+    def test_a_volume_that_is_mounted_as_a_bucket_is_rejected(self):
+        point = self.base / "volume/photos"
+        disks.mount_tmpfs(point)
+        self.addCleanup(disks.unmount, point)
+        for message in ("no bucket for a mount point", 'such as "photos"'):
+            done = self.execute([BINARY, "server"], self.local | MINIO_KEY)
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn(message, done.stderr)
+            self.assertEqual(list(point.parent.iterdir()), [point])
+            (point / "photo.png").touch()
 
     def test_unusable_setups_are_rejected_before_any_write(self):
         for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs",

@@ -17,11 +17,13 @@
 #include "cli/server/https_settings.h"
 #include "cli/server/secret_rotation.h"
 #include "drives/drive_edit.h"
+#include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 #include "env/config_files.h"
 #include "features/import/minio_volumes.h"
 #include "importer/directory/directory_plan.h"
+#include "model/bucket_name.h"
 #include "model/rs_scheme.h"
 #include "procedures/keys/derived_identity.h"
 #include "procedures/start/first_node.h"
@@ -95,6 +97,21 @@ bool has_remains_of_a_store(const std::string& directory) {
   return error || entry != end(entry);
 }
 
+// MinIO would store a bucket on such a volume, and the directory itself may not be persistent.
+bool has_mounted_bucket(const std::string& directory, const std::vector<std::string>& expected) {
+  drives::MountTable mounts = drives::MountTable::load();
+  mounts.mounted.insert(mounts.expected.begin(), mounts.expected.end());
+  const std::string prefix = directory + "/";
+  return std::ranges::any_of(mounts.mounted, [&](const std::string& point) {
+    if (!point.starts_with(prefix)) return false;
+    const std::string relative = point.substr(prefix.size());
+    const std::string name = relative.substr(0, relative.find('/'));
+    std::error_code ignored;
+    return is_bucket_name(name) && std::ranges::count(expected, name) == 0 &&
+           std::filesystem::is_directory(point, ignored);
+  });
+}
+
 // MinIO starts beside other files, and test fixtures rely on that.
 bool needs_subdirectory(const ServerSettings& settings, const std::string& directory,
                         const std::vector<std::string>& expected) {
@@ -103,7 +120,7 @@ bool needs_subdirectory(const ServerSettings& settings, const std::string& direc
          !drives::is_unused(directory, expected) &&
          !procedures::is_unfinished_first_node(host_files(), directory) &&
          !procedures::is_incomplete_node(host_files(), directory, expected) &&
-         !has_remains_of_a_store(directory);
+         !has_mounted_bucket(directory, expected) && !has_remains_of_a_store(directory);
 }
 
 // Such a node would report that it is ready, and reject every upload.
