@@ -197,7 +197,7 @@ class ThroughProxy(DeclaredServerTest):
             RoleSessionName="test",
             WebIdentityToken=token.decode().replace("=", ""),
         )
-        self.expect_log("names another issuer")
+        self.expect_log("is not a discovery document")
         self.wait_for("the sign-in is audited", lambda: "AssumeRoleWithWebIdentity" in web.text)
         server.terminate()
         self.assertEqual(server.wait(60), 0)
