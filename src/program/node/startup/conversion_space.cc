@@ -151,6 +151,7 @@ std::uint64_t measure_move_window(const std::vector<std::string>& volumes,
   return drive_bytes * plan.scheme.data_shards / 2;
 }
 
+// The SSD rates follow `scripts/bench import` on two cores. The hard disk rates are assumed.
 std::string describe_downtime(const importer::DirectoryPlan& plan, bool is_move) {
   const auto estimate = [&](std::uint64_t bytes_per_second, std::uint64_t versions_per_second) {
     const std::uint64_t seconds =
@@ -161,7 +162,7 @@ std::string describe_downtime(const importer::DirectoryPlan& plan, bool is_move)
   return fmt::format(
       "The estimated downtime is {} on SSDs, or {} on hard disks. To avoid it, use an online "
       "import: start on other volumes, and copy from the running MinIO with `predastore import`",
-      estimate(150'000'000, 1000), estimate(50'000'000, 50));
+      estimate(150'000'000, 400), estimate(50'000'000, 50));
 }
 
 }  // namespace predastore::node
