@@ -81,11 +81,13 @@ class OneMachine(OneServerTest):
         self.wait_for_problem("may be lost", code="recovery_secret")
         _, message = outcome(self.s3.get_object, Bucket="data", Key="object-100")
         self.assertIn("written off", message)
+        self.wait_for_problem("NOT readable in: data", code="key_written_off")
         self.cli("kms", "export", "export")
         self.cli("kms", "import", "export")
         self.assertIn("may be lost", self.problems(code="recovery_secret"))
         self.cli("secret", "confirm", self.secret)
         self.wait_for("the warning ends", lambda: not self.problems(code="recovery_secret"))
+        self.wait_for("the key is back", lambda: not self.problems(code="key_written_off"))
 
         self.restart_without("secrets.seal", "sealing_key_missing")
         self.cli("kms", "reseal", "--discard-lost")

@@ -1,8 +1,10 @@
 // Connects a node to the key hierarchy in kms/.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 #include "drives/mount_points.h"
 #include "drives/node_saver.h"
@@ -99,6 +101,46 @@ std::vector<std::string> key_file_warnings(const Host& host) {
   return warnings;
 }
 
+constexpr cluster::Advice kWrittenOffAdvice{
+    "key_written_off",
+    "Restore the key, or delete the earlier encrypted objects and mute this warning.", "kms key ls"};
+
+// The existing buckets with a bucket key under a written-off version.
+Task<Result<std::set<std::string>>> fetch_written_off_buckets(const Host* host,
+                                                              const kms::KeyReport* report,
+                                                              Instant deadline) {
+  constexpr std::uint32_t kPageKeys = 1000;
+  std::set<kms::VersionName> lost;
+  for (const kms::MasterKey& key : report->keys) {
+    for (const kms::KeyVersion& version : key.versions) {
+      if (version.is_lost.has_value()) lost.insert({key.name, version.number});
+    }
+  }
+  std::set<std::string> names;
+  if (lost.empty()) co_return names;
+  PREDA_CO_TRY(const auto buckets, co_await host->meta.list_buckets(deadline));
+  std::set<std::uint64_t> existing;
+  for (const BucketRecord& bucket : buckets) existing.insert(bucket.incarnation.value());
+  kms::KeyCatalog catalog{host->meta};
+  for (std::string after;;) {
+    PREDA_CO_TRY(const auto page, co_await catalog.list_bucket_keys(after, kPageKeys, deadline));
+    for (const kms::BucketKey& key : page.keys) {
+      if (existing.contains(key.incarnation) && lost.contains({key.master_key, key.master_version}))
+        names.insert(key.bucket);
+    }
+    if (page.next.empty()) co_return names;
+    after = page.next;
+  }
+}
+
+admin::Finding written_off_finding(const std::set<std::string>& buckets) {
+  constexpr std::ptrdiff_t kNamedBucketsMax = 10;
+  const auto end = std::next(buckets.begin(), std::min(std::ssize(buckets), kNamedBucketsMax));
+  return {{.advice = &kWrittenOffAdvice},
+          fmt::format("a master key was written off, so its objects are NOT readable in: {}{}",
+                      fmt::join(buckets.begin(), end, ", "), end == buckets.end() ? "" : ", ...")};
+}
+
 // A cluster that encrypts nothing does not query its nodes for keys.
 Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, Instant deadline) {
   kms::KeyManager* const manager = shared->keys;
@@ -111,6 +153,8 @@ Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, I
   PREDA_CO_TRY(kms::KeyReport report, co_await manager->fetch_report(deadline));
   for (kms::MasterKey& key : report.keys) count_kit_as_export(*shared, key);
   KeyHealth health = judge_keys(report);
+  PREDA_CO_TRY(const auto buckets, co_await fetch_written_off_buckets(host, &report, deadline));
+  if (!buckets.empty()) health.findings.push_back(written_off_finding(buckets));
   // An operator who relies on exports must still learn of a stale one.
   const bool has_export = std::ranges::any_of(report.keys, [](const kms::MasterKey& key) {
     return std::ranges::any_of(key.versions, &kms::KeyVersion::is_exported);
