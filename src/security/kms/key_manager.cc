@@ -33,8 +33,10 @@ Error provider_failure(const std::string& key, const KeyVersion& version, const 
   const bool is_damage = error.code == ErrorCode::Corruption;
   return make_error(
       is_damage ? ErrorCode::Corruption : ErrorCode::Unavailable,
-      fmt::format("cannot use version {} of the master key {}{}: {}", version.number, key,
-                  version.is_lost.has_value() ? ", which was written off and must be restored first" : "", error.detail));
+      fmt::format(
+          "cannot use version {} of the master key {}{}: {}", version.number, key,
+          version.is_lost.has_value() ? ", which was written off and must be restored first" : "",
+          error.detail));
 }
 
 // Binds a wrapped bucket key to its record, so that it cannot replace the key of another bucket.

@@ -95,6 +95,7 @@ int cluster_init(procedures::FirstNode wanted, bool is_started,
                host, config_file);
   }
   fmt::print(
+      "to protect the keys, run `predastore secret create` while the node runs\n"
       "to add a machine, run `predastore node token NAME --host ADDRESS` here, then `predastore "
       "node join` on that machine\n");
   std::fflush(stdout);
