@@ -15,6 +15,7 @@
 #include "features/keys/routes.h"
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
+#include "kms/recovery/kit_keeper.h"
 #include "kms/vault_provider.h"
 #include "kms/version_check.h"
 
