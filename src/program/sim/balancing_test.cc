@@ -181,7 +181,9 @@ TEST_F(Balancing, three_zones_fill_with_one_shard_each) {
 }
 
 TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
-  tunables_.chunk_size_bytes *= 2;  // shards as large as with 2+1, since each is padded by 4 KiB
+  tunables_.chunk_size_bytes *= 2;  // shards as large as with 2+1
+  // The default for small drives. Headers and footers take over 3 % of the simulator's files.
+  tunables_.shard_file_size_bytes = 1 << 20;
   found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
   // Every chunk needs one of the two small nodes of zone a, so these fill first.
