@@ -145,7 +145,7 @@ Result<void> renew(const CertOptions& options) {
     PREDA_CHECK(host_files().replace(file, *renewed, kPublicFile));
     PREDA_TRY(const crypto::Holder holder, crypto::holder_of(*renewed));
     fmt::print("{}: {}, valid until {} UTC\n", file, holder.to_text(), time_text(holder.ends_ms));
-    if (!holder.name.empty())
+    if (holder.role != crypto::Role::none)
       fmt::print(
           "  Revocations were not checked: one by name still applies, but one by serial "
           "number does not.\n");

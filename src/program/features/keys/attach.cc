@@ -104,7 +104,8 @@ std::vector<std::string> key_file_warnings(const Host& host) {
 
 constexpr cluster::Advice kWrittenOffAdvice{
     "key_written_off",
-    "Restore the key, or delete the earlier encrypted objects and mute this warning.",
+    "Restore the key and run `predastore kms rotate NAME --resume`, or delete the earlier "
+    "encrypted objects and mute this warning.",
     "kms key ls"};
 
 // The existing buckets with a bucket key under a written-off version.
