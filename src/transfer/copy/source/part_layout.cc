@@ -169,14 +169,17 @@ std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_
 }
 
 std::vector<SourcePart> uniform_parts(std::vector<SourcePart> parts) {
+  constexpr std::uint64_t kSmallestBytes = std::uint64_t{5} << 20;
+  constexpr std::uint64_t kLargestBytes = (std::uint64_t{5} << 30) - kSmallestBytes;  // R2's limit
   const std::uint64_t total_bytes = parts.back().first_byte + parts.back().size_bytes;
-  std::uint64_t part_bytes = std::uint64_t{5} << 20;
+  std::uint64_t part_bytes = kSmallestBytes;
   for (const SourcePart& part : parts) part_bytes = std::max(part_bytes, part.size_bytes);
+  part_bytes = std::min(part_bytes, kLargestBytes);
+  parts.resize(std::max<std::uint64_t>(1, (total_bytes + part_bytes - 1) / part_bytes));
   for (std::uint64_t offset = 0; SourcePart & part : parts) {
     part = {part.number, offset, std::min(part_bytes, total_bytes - offset)};
     offset += part.size_bytes;
   }
-  while (parts.size() > 1 && parts.back().size_bytes == 0) parts.pop_back();
   return parts;
 }
 

@@ -18,8 +18,9 @@ bool lay_out_parts(std::vector<SourcePart>& parts, std::uint64_t total_bytes);
 // their number agrees with the ETag. 0: any number.
 std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_t count);
 
-// Parts that every service accepts: all but the last have one size, of at least 5 MiB. Those of
-// `parts`, which are laid out and not empty, if they qualify.
+// Parts that every service accepts: all but the last have one size, from 5 MiB to 5 GiB minus
+// 5 MiB. Returns `parts`, which are laid out and not empty, if they qualify. Added parts have no
+// number.
 std::vector<SourcePart> uniform_parts(std::vector<SourcePart> parts);
 
 }  // namespace predastore::copy

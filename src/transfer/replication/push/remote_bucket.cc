@@ -58,6 +58,7 @@ Error rejection_in(const s3client::Response& response) {
   if (response.status == 400 && !is_from_s3(response))
     return error(ErrorCode::InvalidArgument, ". Check whether the target's port needs s3+https");
   switch (response.status) {
+    case 401:  // R2
     case 403:
       return error(ErrorCode::Unauthorized, ". Check the target's keys and their permissions");
     case 404: return error(ErrorCode::NotFound);

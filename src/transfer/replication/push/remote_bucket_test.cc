@@ -66,6 +66,13 @@ TEST_F(ScriptedDestination, a_failed_head_reports_its_cause) {
   EXPECT_THAT(head().error().detail, ::testing::HasSubstr("the bucket is in eu-west-1"));
 }
 
+TEST_F(ScriptedDestination, status_401_means_invalid_keys) {
+  script_ = [](const auto&) { return Reply{401, {}, "<Error><Code>Unauthorized</Code></Error>"}; };
+  const Error error = head().error();
+  EXPECT_EQ(error.code, ErrorCode::Unauthorized);
+  EXPECT_THAT(error.detail, ::testing::HasSubstr("Check the target's keys"));
+}
+
 TEST_F(ScriptedDestination, a_port_that_requires_tls_is_an_outage) {
   script_ = [](const auto&) {
     return Reply{400, {}, "<Error><Code>BadRequest</Code><Message>use HTTPS</Message></Error>"};

@@ -40,14 +40,17 @@ Task<Result<s3client::Response>> ReplicaWriter::upload(Content& content, Fields 
   parts_ = std::vector<Part>(layout.begin(), layout.end());
   for (std::size_t i = 0; i < record.parts.size() && !record.encryption.hides_digests(); ++i)
     parts_[i].md5 = record.parts[i].etag_md5;
-  if (parts_.size() == 1 && copy::part_count_of(record.etag) == 0) {
-    Request request = remote_.request("PUT", key_);
-    request.headers = std::move(headers);
-    co_return co_await commit(std::move(request), &parts_.front());
-  }
-  // R2 rejects unequal parts. Other parts change the ETag, so they are the second choice.
+  // R2 rejects unequal parts, and a PUT or a part of almost 5 GiB. Other parts change the ETag, so
+  // they are the second choice.
   const std::vector<copy::SourcePart> uniform = copy::uniform_parts(layout);
-  if (sizes == PartSizes::original || uniform == layout) {
+  const bool tries_original = sizes == PartSizes::original || uniform == layout;
+  if (tries_original && parts_.size() == 1 && copy::part_count_of(record.etag) == 0) {
+    Request request = remote_.request("PUT", key_);
+    request.headers = headers;
+    Result<s3client::Response> stored = co_await commit(std::move(request), &parts_.front());
+    if (stored || stored.error().code != ErrorCode::InvalidArgument || uniform == layout)
+      co_return stored;
+  } else if (tries_original) {
     Result<s3client::Response> stored = co_await upload_parts(headers);
     if (stored || stored.error().code != ErrorCode::InvalidArgument || upload_id_.empty() ||
         uniform == layout)
