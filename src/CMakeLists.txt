@@ -42,6 +42,11 @@ predastore_folder(outbound WARM USES http env base LINKS PkgConfig::CURL OpenSSL
 predastore_folder(s3client WARM USES outbound s3wire model env digest base LINKS library::pugixml)
 predastore_folder(net USES model crypto telemetry env digest base
                   LINKS PkgConfig::NGTCP2 PkgConfig::NGTCP2_GNUTLS PkgConfig::GNUTLS OpenSSL::SSL)
+foreach(program test_net checked_test_net)
+  if(TARGET ${program})
+    target_link_options(${program} PRIVATE LINKER:--wrap=ngtcp2_conn_read_pkt_versioned)  # for quic_key_update_test.cc
+  endif()
+endforeach()
 predastore_folder(rpc USES net telemetry env base)
 
 predastore_group(metadata)
