@@ -3,8 +3,9 @@ include(CheckLinkerFlag)
 
 # Transparent huge pages and a larger cache of free blocks make the compiler faster.
 set(launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=1000)
+set(uncached_launcher ${launcher})
 find_program(CCACHE ccache)
-if(CCACHE AND NOT PREDASTORE_PROFILE)
+if(CCACHE)
   # Relative paths let all clones share the cache. The depend mode omits a run of the preprocessor. It also compares the complete
   # text of each header, as gcc does for `#pragma once` in a precompiled header.
   list(APPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
@@ -62,13 +63,22 @@ function(predastore_unity result target)
   set(${result} ${units} ${alone} PARENT_SCOPE)
 endfunction()
 
+# predastore_level(TARGET LEVEL) applies an optimization level of cmake/options.cmake.
+function(predastore_level target level)
+  target_compile_options(${target} PRIVATE ${optimization_${level}})
+  if(level STREQUAL "profiled")
+    # These objects contain the absolute path of their profile, or depend on its contents. So do gcc's warnings.
+    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${uncached_launcher}" COMPILE_WARNING_AS_ERROR OFF)
+  endif()
+endfunction()
+
 # By default, CMake treats precompiled headers as system headers, which hides the warnings of ours.
 set(CMAKE_PCH_PROLOGUE "")
 
 # predastore_precompile(TARGET LEVEL HEADER) makes TARGET use cmake/precompiled/HEADER.h. gcc stores the optimization options in a
 # precompiled header, so each level needs its own. A file-by-file build uses none, and thus detects missing includes.
 function(predastore_precompile target level header)
-  if(NOT PREDASTORE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR PREDASTORE_PROFILE OR is_instrumented)
+  if(NOT PREDASTORE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR is_instrumented)
     return()
   endif()
   set(owner precompiled_${level}_${header})
@@ -78,7 +88,7 @@ function(predastore_precompile target level header)
     set_property(TARGET ${owner} PROPERTY CXX_COMPILER_LAUNCHER sh ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/precompiled/remove_old.sh
                  ${CMAKE_CXX_COMPILER_LAUNCHER})
     target_link_libraries(${owner} PRIVATE predastore_options fmt::fmt Boost::json)
-    target_compile_options(${owner} PRIVATE ${optimization_${level}})
+    predastore_level(${owner} ${level})
     target_include_directories(${owner} PRIVATE ${CMAKE_SOURCE_DIR}/cmake)
     target_precompile_headers(${owner} PRIVATE <precompiled/${header}.h>)
     if(header STREQUAL "metadata")

@@ -28,7 +28,9 @@ function(predastore_folder name)
   target_link_libraries(predastore_${name} PUBLIC predastore_options ${uses} ${ARG_LINKS})
 
   set(level hot)
-  if(ARG_WARM)
+  if(PREDASTORE_PROFILE AND name IN_LIST profiled_folders)
+    set(level profiled)
+  elseif(ARG_WARM)
     set(level warm)
   elseif(ARG_COLD)
     set(level cold)
@@ -69,7 +71,7 @@ endfunction()
 
 # Applies an optimization level of cmake/options.cmake to a target, and the precompiled header that suits FOLDER.
 function(predastore_optimize target level folder)
-  target_compile_options(${target} PRIVATE ${optimization_${level}})
+  predastore_level(${target} ${level})
   predastore_closure(closure ${folder})
   if("meta" IN_LIST closure)
     predastore_precompile(${target} ${level} metadata)
@@ -79,8 +81,9 @@ function(predastore_optimize target level folder)
 endfunction()
 
 # predastore_link(PROGRAM FOLDER...). The linker keeps the first copy of an inline function, so the most optimized objects must
-# come first. Otherwise requests would run the copies of a cold folder, or of a test.
+# come first. Otherwise requests would run the copies of a cold folder, or of a test, and a profile would not count their calls.
 function(predastore_link program)
+  set(profiled)
   set(hot)
   set(warm)
   set(cold)
@@ -90,7 +93,7 @@ function(predastore_link program)
     list(APPEND ${level} $<TARGET_OBJECTS:predastore_${folder}>)
     target_link_libraries(${program} PRIVATE predastore_${folder})
   endforeach()
-  target_sources(${program} PRIVATE ${hot} ${warm} ${cold})
+  target_sources(${program} PRIVATE ${profiled} ${hot} ${warm} ${cold})
 endfunction()
 
 # predastore_checked_link(PROGRAM FOLDER...) links the objects of PROGRAM a second time, as checked/PROGRAM, with the runtime of

@@ -2,9 +2,7 @@
 set(CMAKE_CXX_FLAGS_RELEASE -O2)
 # The levels of predastore_optimize. Hot folders keep the options of the build type.
 if(NOT is_instrumented)
-  if(NOT PREDASTORE_PROFILE)
-    set(optimization_warm $<$<CONFIG:Release>:-O1>)
-  endif()
+  set(optimization_warm $<$<CONFIG:Release>:-O1>)
   set(optimization_cold $<$<CONFIG:Release>:-Og>)
   set(optimization_long_test $<$<CONFIG:Release>:-Og>)
   set(optimization_test -O0 "SHELL:-U _FORTIFY_SOURCE")  # CMake would drop a repeated -U_FORTIFY_SOURCE
@@ -62,14 +60,15 @@ if(NOT PREDASTORE_SANITIZE)
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 
-set(profile_directory ${CMAKE_BINARY_DIR}/profile)
+# A profile applies only to the folders in which requests spend their time. All others keep the command lines of build/release, so
+# the compiler cache serves them. The profile of X.o is X.gcda in the same directory.
+set(profiled_folders base digest model env telemetry http s3wire net rpc raft meta segment shard chunk object s3)
 if(PREDASTORE_PROFILE STREQUAL "record")
-  add_compile_options(-fprofile-generate -fprofile-update=prefer-atomic -fprofile-dir=${profile_directory})
+  set(optimization_profiled -fprofile-generate -fprofile-update=prefer-atomic)
   add_link_options(-fprofile-generate)
 elseif(PREDASTORE_PROFILE STREQUAL "use")
-  # What the load never called is made as without a profile, not small.
-  add_compile_options(-fprofile-use=${profile_directory} -fprofile-correction -fprofile-partial-training
-    -Wno-missing-profile -Wno-coverage-mismatch -Wno-stringop-overflow)
+  # Partial training optimizes functions that the load never called for speed, not for size.
+  set(optimization_profiled -fprofile-use -fprofile-correction -fprofile-partial-training -Wno-error=coverage-mismatch)
 elseif(PREDASTORE_PROFILE)
   message(FATAL_ERROR "PREDASTORE_PROFILE is \"${PREDASTORE_PROFILE}\"; record and use are known")
 endif()

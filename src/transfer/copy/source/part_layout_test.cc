@@ -31,14 +31,15 @@ TEST(PartLayout, uniform_parts_change_only_a_layout_that_a_service_could_reject)
   using Sizes = std::vector<std::uint64_t>;
   constexpr std::uint64_t kMin = 5 << 20;
   constexpr std::uint64_t kMax = 1023 * kMin;
-  const std::vector<std::pair<Sizes, Sizes>> rows{{{0}, {0}},
-                                                  {{kMin, kMin, 1}, {kMin, kMin, 1}},
-                                                  {{kMin, kMin + 2, 3}, {kMin + 2, kMin + 2, 1}},
-                                                  {{kMin, kMin + 1}, {kMin + 1, kMin}},
-                                                  {{kMax}, {kMax}},
-{{kMax + 1}, {kMax, 1}},
-{{kMax + kMin, kMax + kMin}, {kMax, kMax, 2 * kMin}},
-{{1, 1, 1}, {3}}};
+  const std::vector<std::pair<Sizes, Sizes>> rows{
+      {{0}, {0}},
+      {{kMin, kMin, 1}, {kMin, kMin, 1}},
+      {{kMin, kMin + 2, 3}, {kMin + 2, kMin + 2, 1}},
+      {{kMin, kMin + 1}, {kMin + 1, kMin}},
+      {{kMax}, {kMax}},
+      {{kMax + 1}, {kMax, 1}},
+      {{kMax + kMin, kMax + kMin}, {kMax, kMax, 2 * kMin}},
+      {{1, 1, 1}, {3}}};
   for (const auto& [stored, expected] : rows) {
     std::vector<SourcePart> parts;
     std::uint64_t total_bytes = 0;
