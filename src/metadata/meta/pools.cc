@@ -45,6 +45,13 @@ Result<void> check_pool_is_unused(const Pools& pools, Pool pool) {
   return {};
 }
 
+// Removes data shards first, and parity only if one data shard is left.
+RsConfig narrowed_to_places(RsConfig rs, std::size_t places) {
+  while (rs.width() > std::max<std::size_t>(places, 1))
+    --(rs.data_shards > 1 ? rs.data_shards : rs.parity_shards);
+  return rs;
+}
+
 }  // namespace
 
 RsConfig PoolDefaults::scheme_of(const RingRecord& ring) const {
@@ -60,12 +67,14 @@ RsConfig PoolDefaults::for_bucket(const RingRecord& ring, RsConfig rs) const {
 
 RsConfig PoolDefaults::for_class(const RingRecord& ring, RsConfig rs) const {
   // 2+1 on the drives of two nodes would not survive a node.
-  return rs == automatic_rs(2) && holder_count(ring) == 2 ? rs : for_bucket(ring, rs);
+  if (!is_automatic || (rs == automatic_rs(2) && holder_count(ring) == 2)) return rs;
+  const RsConfig own = for_bucket(ring, rs);
+  const RsConfig narrowed = narrowed_to_places(rs, place_count(ring));
+  return narrowed.parity_shards > own.parity_shards ? narrowed : own;
 }
 
 RsConfig PoolDefaults::for_overflow(const RingRecord& ring, RsConfig rs) const {
-  const RsConfig own = for_class(ring, rs);
-  return own.parity_shards < rs.parity_shards ? rs : own;
+  return for_bucket(ring, rs).parity_shards < rs.parity_shards ? rs : for_class(ring, rs);
 }
 
 const RingRecord* Pools::find(const RingRecord& default_ring, Pool pool) const {
@@ -109,10 +118,7 @@ Selection requested_selection(const RingRecord& default_ring, const Pools& pools
 Selection selection_of(Selection bucket, const StorageClass& storage_class, std::size_t places) {
   const Pool pool = storage_class.pool.value_or(bucket.pool);
   if (storage_class.rs) return {pool, *storage_class.rs};
-  RsConfig rs = bucket.rs;
-  while (pool != bucket.pool && rs.width() > std::max<std::size_t>(places, 1))
-    --(rs.data_shards > 1 ? rs.data_shards : rs.parity_shards);
-  return {pool, rs};
+  return {pool, pool == bucket.pool ? bucket.rs : narrowed_to_places(bucket.rs, places)};
 }
 
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,

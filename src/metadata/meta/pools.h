@@ -27,6 +27,7 @@ struct PoolDefaults {
   // The scheme of data that has `rs` elsewhere and enters the ring's pool: that of the pool, unless
   // `rs` fits and is not one of 1+0, 1+1 and 2+1. Without `is_automatic`, always `rs`.
   RsConfig for_bucket(const RingRecord& ring, RsConfig rs) const;
+  // As for_bucket(), but keeps as much of the parity of `rs` as the pool can hold.
   RsConfig for_class(const RingRecord& ring, RsConfig rs) const;
   // Never has less parity than `rs`, even if the result does not fit.
   RsConfig for_overflow(const RingRecord& ring, RsConfig rs) const;

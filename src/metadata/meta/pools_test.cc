@@ -104,6 +104,16 @@ TEST_F(MetaPools, data_gets_the_scheme_of_the_pool_that_it_enters_unless_one_is_
   EXPECT_EQ(choose(hdd_).value().rs, (RsConfig{1, 1}));
 }
 
+TEST_F(MetaPools, a_class_keeps_its_parity_when_an_upgrade_gives_its_pool_a_scheme) {
+  ASSERT_TRUE(set_class(hdd_));
+  ASSERT_TRUE(choose(Pool{}, RsConfig{2, 2}));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{1, 2}));
+  ASSERT_TRUE(run(service().set_pool({.defaults = PoolDefaults{.is_automatic = true}}, soon())));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{1, 2}));
+  ASSERT_TRUE(set_ring(hdd_, 4));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{2, 2}));
+}
+
 TEST_F(MetaPools, the_cluster_never_replaces_the_pool_that_an_operator_chose_for_new_buckets) {
   const PoolChange automatic{.pool = hdd_,
                              .takes_new_buckets = true,
