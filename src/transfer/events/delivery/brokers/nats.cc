@@ -124,10 +124,16 @@ class NatsConnection final : public BrokerConnection {
     // Also for nats://, because the library starts TLS if the server requires it.
     HandshakeGuard guard{host};
     natsConnection* connection = nullptr;
-    const natsStatus status = natsConnection_Connect(&connection, options);
-    if (status == NATS_TIMEOUT && config_.uses_tls && !guard.has_started())
-      return broker_error(
-          "the server sent no greeting; if it has handshake_first, set that to auto");
+    natsStatus status = natsConnection_Connect(&connection, options);
+    if (status == NATS_TIMEOUT && config_.uses_tls && !guard.has_started()) {
+#if NATS_VERSION_NUMBER >= 0x030900
+      PREDA_CHECK(check_nats(natsOptions_TLSHandshakeFirst(options)));
+      status = natsConnection_Connect(&connection, options);
+#endif
+      if (status == NATS_TIMEOUT || (status == NATS_SSL_ERROR && guard.has_stalled()))
+        return broker_error(
+            "the server sent no greeting; if it has handshake_first, set that to auto");
+    }
     connection_.reset(connection);
     if (status == NATS_SSL_ERROR && guard.has_stalled())
       return broker_error("the TLS handshake timed out");
