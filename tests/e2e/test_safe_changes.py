@@ -100,6 +100,20 @@ class SafeChanges(OneServerTest):
         wider = self.cli("key", "create", "--user", user, "--write", "data")
         self.assertIn(f"only where its user {user}", wider.stderr)
 
+    def test_the_status_names_a_second_key_that_lacks_the_limit_of_the_first(self):
+        self.start()
+        first = self.cli_key("key", "create")["AccessKeyId"]
+        second = self.iam.create_access_key(UserName="key-" + first)["AccessKey"]
+        key_id, client = second["AccessKeyId"], self.client("s3", second)
+        self.assertEqual(self.problems(code="key_unlimited"), "")
+        self.cli("key", "set", first, "--read", "data")  # as earlier releases stored both keys
+        self.assertEqual(outcome(client.put_object, Bucket="data", Key="k"), "ok")
+        command = "predastore key set KEY_ID --read-write BUCKET"
+        self.wait_for_problem(key_id, code="key_unlimited", severity="warning", command=command)
+        self.cli("key", "set", key_id, "--read-write", "other")
+        self.wait_for("the warning ends", lambda: not self.problems(code="key_unlimited"))
+        self.assertEqual(outcome(client.put_object, Bucket="data", Key="k"), DENIED)
+
     def test_a_generated_user_keeps_the_limit_of_its_deleted_key(self):
         self.start()
         file = self.base / "policy.json"

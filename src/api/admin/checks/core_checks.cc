@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/rules/key_users.h"
 #include "cluster/topology/pool_follower.h"
 #include "env/utc.h"
 #include "jobs/job_pass.h"
@@ -15,12 +16,16 @@ namespace {
 constexpr std::chrono::days kExpiryNotice{30};
 // ACME clients renew 30 days before expiry, which must not cause a warning.
 constexpr std::chrono::days kS3ExpiryNotice{14};
+constexpr std::size_t kListedUnlimitedKeysMax = 20;
 
 constexpr cluster::Advice kJobAdvice{"job_stalled", "Correct the cause, or cancel the job.",
                                      "job ls"};
 constexpr cluster::Advice kWeakClassAdvice{
     "class_parity_reduced",
     "Extend the pool of the class, or accept less parity with `class set NAME --rs`.", "class ls"};
+constexpr cluster::Advice kUnlimitedKeyAdvice{
+    "key_unlimited", "Set the permissions that the key needs, or disable it.",
+    "key set KEY_ID --read-write BUCKET"};
 constexpr cluster::Advice kNodeCertificateAdvice{
     "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
 constexpr cluster::Advice kS3CertificateAdvice{"s3_certificate",
@@ -74,6 +79,22 @@ Task<Result<FeatureHealth>> check_policies(PolicySurvey* survey, Instant deadlin
     health.findings.push_back(
         {{.advice = &kUncheckedPoliciesAdvice},
          fmt::format("the policies of {} buckets are not checked yet", count)});
+  co_return health;
+}
+
+Task<Result<FeatureHealth>> check_key_limits(access::AccessCache* identities, WallTime now,
+                                             Instant deadline) {
+  const auto state = co_await identities->state(deadline);
+  if (!state) co_return state.error();
+  FeatureHealth health;
+  for (const std::string& id : access::find_unlimited_keys(**state, now.time_since_epoch() / 1ms)) {
+    if (health.findings.size() == kListedUnlimitedKeysMax) break;
+    health.findings.push_back(
+        {{.advice = &kUnlimitedKeyAdvice, .resource = id},
+         fmt::format("access key {} has full access to S3, although the first key of its user is "
+                     "limited",
+                     id)});
+  }
   co_return health;
 }
 

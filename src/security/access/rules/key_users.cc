@@ -1,6 +1,7 @@
 #include "access/rules/key_users.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "access/rules/entities.h"
@@ -64,6 +65,29 @@ std::string shared_key_policy(const AccessState& state, const Entity& user) {
     return std::ranges::count(keys, own, key_policy_text) > 0 ? own : std::string{};
   const auto created_ms = [](const Record* record) { return record->key().created_ms(); };
   return key_policy_text(std::ranges::min(keys, {}, created_ms));
+}
+
+std::vector<std::string> find_unlimited_keys(const AccessState& state, std::int64_t now_ms) {
+  const std::vector<const Record*> keys = state.list(records::kKeys);
+  std::map<std::string_view, const pb::AccessKey*> oldest;  // by user
+  for (const Record* record : keys) {
+    const pb::AccessKey*& first = oldest[record->key().user()];
+    if (first == nullptr || record->key().created_ms() < first->created_ms())
+      first = &record->key();
+  }
+  std::vector<std::string> found;
+  for (const Record* record : keys) {
+    const pb::AccessKey& key = record->key();
+    const bool is_usable = key.is_enabled() && (key.expires_ms() == 0 || key.expires_ms() > now_ms);
+    // Only a standby's source can change a mirrored key.
+    if (!is_usable || record->is_mirrored() || !key.policy().empty() ||
+        oldest.at(key.user())->policy().empty())
+      continue;
+    const Record* user = state.find_by_id(key.user());
+    if (user != nullptr && user->entity().is_implicit() && has_full_access(user->entity()))
+      found.push_back(key.id());
+  }
+  return found;
 }
 
 Result<void> adopt_key_policy(Transaction& transaction, const std::string& user_id) {

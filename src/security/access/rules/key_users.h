@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "access/identity/transaction.h"
 
@@ -14,6 +15,9 @@ inline constexpr const char* kPermissionsPolicy = "permissions";
 
 // The key policy for a further key of the user. Empty unless it was generated for a limited key.
 std::string shared_key_policy(const AccessState& state, const Entity& user);
+// The ids of the usable keys that have full access although the oldest key of their generated user
+// is limited. Releases up to 0.6.0 created every further key like this.
+std::vector<std::string> find_unlimited_keys(const AccessState& state, std::int64_t now_ms);
 // Replaces AmazonS3FullAccess by the keys' policy, if that changes the rights of no key.
 Result<void> adopt_key_policy(Transaction& transaction, const std::string& user_id);
 // Before `user` is saved: passes changed permissions on to the keys that had the previous ones.
