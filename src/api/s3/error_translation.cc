@@ -55,6 +55,9 @@ constexpr const char* kStandbyBucketMessage =
 constexpr const char* kRetainedMessage =
     "The bucket has versions that a standby retained. It can be deleted when they have expired, "
     "or after `predastore standby purge`.";
+constexpr const char* kWrittenOffMessage =
+    "The object's master key was written off. The object is unreadable until an operator restores "
+    "that key.";
 constexpr const char* kFeedFullMessage =
     "The bucket's notification backlog is full. Writes resume when its target accepts events "
     "again.";
@@ -97,6 +100,7 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::version_changed:
       return {ServiceUnavailable, "Other requests kept changing the object. Please retry."};
     case Reason::feed_full: return {ServiceUnavailable, kFeedFullMessage};
+    case Reason::key_written_off: return {ServiceUnavailable, kWrittenOffMessage};
     case Reason::overloaded: return SlowDown;
     case Reason::pool_full: return pool_is_full(error);
     case Reason::compaction_pending:

@@ -53,6 +53,8 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::encryption_required, Conflict, "encryption required"},
     {Reason::feed_full, NoSpace, "change feed full", Match::exact,
      "the bucket's notification backlog is full; see `predastore target ls`"},
+    {Reason::key_written_off, Unavailable, "must first restore the written-off master key ",
+     Match::prefix},
     {Reason::overloaded, Unavailable, "overloaded: ", Match::prefix},
     {Reason::pool_full, NoSpace, "in pool ", Match::prefix},
     {Reason::compaction_pending, NoSpace, "the drive is full until compaction has freed space"},

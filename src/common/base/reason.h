@@ -40,6 +40,7 @@ enum class Reason : std::uint8_t {
   below_write_quorum,  // nodes of a new layout were closed during the write
   encryption_required,
   feed_full,
+  key_written_off,  // argument: "NAME, version N: CAUSE"
   // Transient failures.
   overloaded,          // nothing is broken, and the client should slow down
   pool_full,           // argument: "POOL: CAUSE"

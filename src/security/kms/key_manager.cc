@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/json/codec.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "crypto/key_wrap.h"
 #include "kms/keyring_provider.h"
@@ -31,12 +32,12 @@ Error unknown_master_key(const std::string& name) {
 
 Error provider_failure(const std::string& key, const KeyVersion& version, const Error& error) {
   const bool is_damage = error.code == ErrorCode::Corruption;
-  return make_error(
-      is_damage ? ErrorCode::Corruption : ErrorCode::Unavailable,
-      fmt::format(
-          "cannot use version {} of the master key {}{}: {}", version.number, key,
-          version.is_lost.has_value() ? ", which was written off and must be restored first" : "",
-          error.detail));
+  if (version.is_lost.has_value() && !is_damage)
+    return make_error(Reason::key_written_off,
+                      fmt::format("{}, version {}: {}", key, version.number, error.detail));
+  return make_error(is_damage ? ErrorCode::Corruption : ErrorCode::Unavailable,
+                    fmt::format("cannot use version {} of the master key {}: {}", version.number,
+                                key, error.detail));
 }
 
 // Binds a wrapped bucket key to its record, so that it cannot replace the key of another bucket.

@@ -35,7 +35,10 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
   const risks = status.state === "healthy" ? status.problems.filter(isRisk).length : 0;
   const tone = isStale ? "neutral" : risks > 0 ? "warning" : stateTone(status.state);
   const hasQuorum = !status.problems.some(({ code }) => code === "no_quorum");
-  const reads = status.readable ? "All data is readable." : "Some data cannot be read.";
+  const readable = status.problems.some(({ code }) => code === "key_written_off")
+    ? "Objects under written-off keys cannot be read."
+    : "All data is readable.";
+  const reads = status.readable ? readable : "Some data cannot be read.";
   return (
     <section class={`card health tone-${tone}`}>
       <div class="health-summary">

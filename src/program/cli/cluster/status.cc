@@ -115,6 +115,15 @@ std::string check_lines(const api::Status& all) {
   return out;
 }
 
+// An operator mutes the warning of a write-off after deleting the affected objects.
+const char* readability_text(const api::Status& all) {
+  if (!all.readable) return "NOT all data readable";
+  for (const api::Problem& problem : all.problems) {
+    if (problem.code == "key_written_off") return "data readable EXCEPT under written-off keys";
+  }
+  return "all data readable";
+}
+
 std::string packet_loss_hint(const api::Status& all) {
   const auto loss = [](const api::NodeStatus& node) { return node.quic_loss_permille.value_or(0); };
   const api::NodeStatus& worst = *std::ranges::max_element(all.nodes, {}, loss);
@@ -342,9 +351,8 @@ std::string status_text(const std::string& text) {
            "  next   Check the certificates with `predastore cert show`, or select another one\n"
            "         with PREDASTORE_OPERATOR.\n";
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
-  const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
-                     : all.readable ? "all data readable"
-                                    : "NOT all data readable";
+  const char* data = is_silent ? "no node is reachable, so the state of the data is unknown"
+                               : readability_text(all);
   std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
                                 all.nodes_up, all.nodes.size(), data);
   if (all.readable)
