@@ -3425,7 +3425,7 @@ components:
         created_by: { type: string, description: "An ARN, or the holder of a certificate." }
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
         policy: { type: string, description: "The key policy, if `has_policy` is true." }
-        owner_disabled: { type: boolean, description: "True if its user or account is disabled." }
+        owner_disabled: { type: boolean, description: "True if its user or account is disabled, or its user must sign in again." }
         last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
     KeyChange:
       type: object
@@ -3464,7 +3464,7 @@ components:
         created_by: { type: string, description: "An ARN, or the holder of a certificate." }
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
         policy: { type: string, description: "The key policy, if `has_policy` is true." }
-        owner_disabled: { type: boolean, description: "True if its user or account is disabled." }
+        owner_disabled: { type: boolean, description: "True if its user or account is disabled, or its user must sign in again." }
         last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     KeyringExport:

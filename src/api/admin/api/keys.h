@@ -21,8 +21,9 @@ struct Key {
   std::optional<std::string> created_by{};  // An ARN, or the holder of a certificate.
   // The ids of the keys, users, roles and providers that led to its creation.
   std::optional<std::vector<std::string>> derived_from{};
-  std::optional<std::string> policy{};   // The key policy, if `has_policy` is true.
-  std::optional<bool> owner_disabled{};  // True if its user or account is disabled.
+  std::optional<std::string> policy{};  // The key policy, if `has_policy` is true.
+  // True if its user or account is disabled, or its user must sign in again.
+  std::optional<bool> owner_disabled{};
   // The last authenticated request, since 1970. Only in lists, and absent if none is recorded.
   // Requests to other nodes are included from feature level 22, up to an hour late.
   std::optional<std::int64_t> last_used_ms{};
