@@ -159,6 +159,17 @@ class SafeChanges(OneServerTest):
         self.wait_for("the warning ends", lambda: not self.problems(code="apply_file"))
         self.assertEqual(self.query("bucket", "show", "data")["quota_bytes"], 1024)
 
+    def test_a_last_rule_stops_if_it_is_deleted_while_the_node_is_down(self):
+        self.start(PREDASTORE_APPLY=self.write("[buckets.data]\n" + RULE))
+        for text, is_enabled in ("[buckets.data", True), ("[buckets.data]", False):
+            self.stop()
+            self.start(PREDASTORE_APPLY=self.write(text))
+            self.assertEqual(self.rule()["enabled"], is_enabled)
+        # The file no longer owns the bucket's rules.
+        self.cli(*"bucket lifecycle create data own --expire-days 9000 --prefix tmp/".split())
+        self.start(PREDASTORE_APPLY=self.write("[buckets.data]"))
+        self.assertTrue(self.query("bucket", "lifecycle", "ls", "data")["own"]["enabled"])
+
     def test_a_node_restarts_with_an_invalid_file_and_applies_its_correction(self):
         file = self.write(f'[users.app]\n[targets.A]\nurl = "{self.endpoint()}"\nsigned = false')
         self.start(PREDASTORE_APPLY=file, PREDASTORE_BUCKETS="")

@@ -3,6 +3,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 #include <utility>
 
 #include "admin/access/apply.h"
@@ -16,6 +18,7 @@ namespace {
 constexpr Duration kApplyFileInterval = 5s;
 constexpr Duration kApplyFileSettleTime = 1s;
 constexpr Duration kRejectedFileRetry = 60s;
+constexpr std::size_t kRuledBucketsMaxBytes = 16 * 1024 * 1024;
 
 void log_declared_difference(const admin::api::AppliedChange& change) {
   std::vector<std::string> lines = change.details.value_or(std::vector<std::string>{});
@@ -32,21 +35,43 @@ void log_declared_difference(const admin::api::AppliedChange& change) {
                                                     {"details", details}});
 }
 
-// Nobody reads the result of a reload, so deleting a bucket's last rule must stop that rule.
-ApplyFile::Content with_removed_rules_disabled(admin::api::Manifest manifest,
-                                               const ApplyFile& file) {
-  for (const auto& [name, previous] : file.applied->buckets) {
-    if (!previous.lifecycle || previous.lifecycle->empty()) continue;
-    for (auto& [other, bucket] : manifest.buckets) {
-      if (other == name && !bucket.lifecycle) bucket.lifecycle.emplace();
-    }
+// The buckets whose lifecycle rules came from this node's apply file. The note has one per line.
+using RuledBuckets = std::set<std::string>;
+
+Task<RuledBuckets> load_ruled_buckets(Environment env, std::string path) {
+  RuledBuckets names;
+  const auto note = co_await read_file(env.files, std::move(path), kRuledBucketsMaxBytes);
+  if (!note) co_return names;
+  std::istringstream lines{std::string{note->text()}};
+  for (std::string name; std::getline(lines, name);) names.insert(name);
+  co_return names;
+}
+
+// A full disk must not block a change of the rules.
+Task<void> save_ruled_buckets(Environment env, std::string path, RuledBuckets names) {
+  Buffer text = Buffer::copy_of(fmt::to_string(fmt::join(names, "\n")));
+  const auto saved = co_await write_file_durably(env.files, std::move(path), std::move(text));
+  if (!saved)
+    telemetry::log_warn("failed to record which buckets have declared lifecycle rules",
+                        {{"error", saved.error().to_string()}});
+}
+
+void add_ruled_buckets(const admin::api::Manifest& manifest, RuledBuckets& names) {
+  for (const auto& [name, bucket] : manifest.buckets) {
+    if (bucket.lifecycle && !bucket.lifecycle->empty()) names.insert(name);
+  }
+}
+
+// Also removes the buckets that no longer declare a rule from `names`.
+ApplyFile::Content with_removed_rules_disabled(admin::api::Manifest manifest, RuledBuckets& names) {
+  for (auto& [name, bucket] : manifest.buckets) {
+    if (bucket.lifecycle && !bucket.lifecycle->empty()) continue;
+    if (names.erase(name) > 0) bucket.lifecycle.emplace();
   }
   return std::make_shared<const admin::api::Manifest>(std::move(manifest));
 }
 
-}  // namespace
-
-Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Content declared) {
+Task<Result<void>> apply_and_log(Environment env, Node* node, ApplyFile::Content declared) {
   admin::ApplyTarget target{env, node->meta(), node->access(), node->rs(), node->config().region};
   target.view = &node->view();
   PREDA_CO_TRY(const auto applied, co_await admin::apply_manifest(target, *declared));
@@ -56,6 +81,27 @@ Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Conten
   std::ranges::for_each(applied.changes, log_declared_difference);
   if (applied.kept && node->config().startup.apply_file)
     std::ranges::for_each(*applied.kept, log_declared_difference);
+  co_return Result<void>{};
+}
+
+}  // namespace
+
+// Nobody reads the result of a start or reload, so deleting a bucket's last rule must stop that
+// rule. A bucket enters the note before its rules are applied, and leaves it after they are
+// disabled.
+Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Content declared) {
+  const std::shared_ptr<ApplyFile> file = node->config().startup.apply_file;
+  if (!file) co_return co_await apply_and_log(env, node, declared);
+  const std::string path = node->config().data_dir + "/apply.rules";
+  const RuledBuckets noted = co_await load_ruled_buckets(env, path);
+  RuledBuckets before = noted;
+  add_ruled_buckets(*file->applied, before);
+  add_ruled_buckets(*declared, before);
+  if (before != noted) co_await save_ruled_buckets(env, path, before);
+  RuledBuckets after = before;
+  const ApplyFile::Content complete = with_removed_rules_disabled(*declared, after);
+  PREDA_CO_CHECK(co_await apply_and_log(env, node, complete));
+  if (after != before) co_await save_ruled_buckets(env, path, after);
   co_return Result<void>{};
 }
 
@@ -102,8 +148,7 @@ Task<ApplyFile::Content> ApplyFileWatch::load() {
 
 Task<void> ApplyFileWatch::apply(ApplyFile::Content content) {
   attempted_ = encode_json(*content);
-  const ApplyFile::Content complete = with_removed_rules_disabled(*content, file_);
-  const Result<void> applied = co_await apply_declared(env_, &node_, complete);
+  const Result<void> applied = co_await apply_declared(env_, &node_, content);
   if (applied) {
     file_.applied = std::move(content);
     file_.apply_error.clear();
