@@ -99,6 +99,7 @@
   ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                     \
   ROW(SwapLayouts, swap_layouts, apply_swap_layouts, pb::SwapResults, kBatchedRepair, internal)    \
   ROW(OpenDrives, open_drives, apply_open_drives, void, kExactMarks, internal)                     \
+  ROW(ConfirmShards, confirm_shards, apply_confirm_shards, void, kExactMarks, internal)            \
   ROW(RaiseDriveMark, raise_drive_mark, apply_raise_drive_mark, void, kExactMarks, internal)       \
   ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)                \
   ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                        \

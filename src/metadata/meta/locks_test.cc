@@ -202,6 +202,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
                                            "ReportDrives",
                                            "OpenDrives",
                                            "RaiseDriveMark",
+                                           "ConfirmShards",
                                            "HoldGarbage",
                                            "GarbageDone",
                                            "PutNode",

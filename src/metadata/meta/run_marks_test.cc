@@ -1,5 +1,6 @@
 #include "meta/client/requests.h"
 #include "meta/testing/meta_fixture.h"
+#include "model/new_shard.h"
 
 namespace predastore::meta {
 namespace {
@@ -110,6 +111,36 @@ TEST_F(RunMarks, a_heartbeat_keeps_the_marks_and_only_a_revert_requests_a_check)
     EXPECT_EQ(marks().runs(0).mark(), 50U);
     EXPECT_EQ(is_check_due(), is_reverted);
   }
+}
+
+TEST_F(RunMarks, new_shards_stay_in_the_log_until_their_node_confirms_them) {
+  std::string entries;
+  for (int i = 0; i < 40; ++i) {
+    ASSERT_TRUE(commit(1, 50));
+    const ChunkLayout layout = get("k")->layouts[0];
+    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{0}};
+    entries += NewShard{key, layout.places[0].write_id}.encode();
+  }
+  const auto read_after = [this](std::uint64_t count) -> std::string {
+    pb::GetDriveMarks query;
+    query.set_node(1);
+    query.set_first_new_shard(count + 1);
+    return run(service().fetch(query, soon())).value().new_shards();
+  };
+  const auto confirm = [this](std::uint64_t count) {
+    pb::ConfirmShards command;
+    command.set_node(1);
+    command.set_count(count);
+    return run(service().submit(command, soon()));
+  };
+  for (const std::uint64_t count : {0U, 15U, 16U, 35U, 40U}) {
+    ASSERT_TRUE(confirm(count));
+    EXPECT_EQ(read_after(count), entries.substr(count * NewShard::kSizeBytes)) << count;
+  }
+  EXPECT_TRUE(confirm(3));
+  EXPECT_EQ(code_of(confirm(41)), ErrorCode::Conflict);
+  EXPECT_EQ(marks().check().confirmed(), 40U);
+  EXPECT_EQ(read_after(35), "");
 }
 
 TEST_F(RunMarks, a_shard_without_a_receipt_requests_a_check) {

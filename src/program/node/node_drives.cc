@@ -120,6 +120,9 @@ Task<Result<void>> Node::open_drives() {
     if (damage.key && !damage.is_queued_by_scrub) note_damage(*damage.key);
   };
   connect_scrub(options.store);
+  options.store.on_receipt = [this](const ShardKey& key, WriteId write_id) {
+    if (parts_->care) parts_->care->exact_marks().new_shards().note_stored({key, write_id});
+  };
   options.store.gives_receipts = [this] {
     if (parts_->care && parts_->care->has_exact_marks()) return true;
     return parts_->state_machine && parts_->state_machine->feature_level() >= feature::kExactMarks;

@@ -23,6 +23,7 @@ NodeOptions configured_options(const Config& config) {
   options.care.audit.sweep_interval = std::chrono::seconds{config.repair.sweep_seconds};
   options.care.audit.reconcile_interval = std::chrono::seconds{config.repair.reconcile_seconds};
   options.care.audit.state_path = config.data_dir + "/shards.audit";
+  options.care.checked_path = config.data_dir + "/shards.checked";
   if (config.upkeep.scrub_period_hours > 0)
     options.care.audit.spread = std::chrono::hours{config.upkeep.scrub_period_hours};
   options.keyring_path = keyring_path_of(config);

@@ -164,30 +164,90 @@ std::size_t return_to_another_branch(MarksCluster& cluster) {
   return cluster.count_unnoticed(1);
 }
 
-// The node forgets what it has recorded, and loses the newer shards. Its run continues beyond the
-// mark, and its clock does not jump.
+// What a snapshot of machine 1 with its memory holds. After revert(), the node lacks the newer
+// shards. Its run continues beyond the mark, and its clock does not jump.
+class MachineSnapshot {
+ public:
+  explicit MachineSnapshot(MarksCluster& cluster)
+      : cluster_(cluster),
+        path_(cluster.node(1).config().data_dir + "/shards.checked"),
+        shards_(inventory()),
+        file_(cluster.run(1, read_file(cluster.files(1), path_, 8))),
+        memory_(cluster.node(1).care().exact_marks()) {}
+
+  void revert() {
+    std::vector<shard::ShardRemoval> lost;
+    for (const shard::ShardInfo& info : inventory()) {
+      if (std::ranges::count(shards_, info.key, &shard::ShardInfo::key) == 0)
+        lost.push_back({info.key, info.stamp.generation, info.stamp.write_id, info.pool});
+    }
+    EXPECT_FALSE(lost.empty());
+    EXPECT_TRUE(cluster_.run(1, cluster_.node(1).drives().remove(lost, cluster_.soon())));
+    if (file_) {
+      EXPECT_TRUE(cluster_.run(1, write_file_durably(cluster_.files(1), path_, *file_)));
+    }
+    repair::ExactMarks& memory = cluster_.node(1).care().exact_marks();
+    std::destroy_at(&memory);
+    std::construct_at(&memory, memory_);
+  }
+
+ private:
+  std::vector<shard::ShardInfo> inventory() {
+    return cluster_.run(1, cluster_.node(1).drives().inventory(std::nullopt, 1000)).value();
+  }
+
+  MarksCluster& cluster_;
+  std::string path_;
+  std::vector<shard::ShardInfo> shards_;
+  Result<Buffer> file_;
+  repair::ExactMarks memory_;
+};
+
 std::size_t revert_with_memory(MarksCluster& cluster) {
   cluster.create(3);
   cluster.pass(5s);
-  shard::DriveSet& drives = cluster.node(1).drives();
-  repair::ExactMarks& memory = cluster.node(1).care().exact_marks();
-  const repair::ExactMarks saved = memory;
+  MachineSnapshot saved{cluster};
   const std::uint64_t checks = cluster.full_checks(1);
-  const auto before = cluster.run(1, drives.inventory(std::nullopt, 1000)).value();
   cluster.put(3);
   cluster.pass(5s);
   EXPECT_EQ(cluster.full_checks(1), checks);
-  const auto after = cluster.run(1, drives.inventory(std::nullopt, 1000)).value();
-  std::vector<shard::ShardRemoval> lost;
-  for (const shard::ShardInfo& info : after) {
-    if (std::ranges::count(before, info.key, &shard::ShardInfo::key) == 0)
-      lost.push_back({info.key, info.stamp.generation, info.stamp.write_id, info.pool});
-  }
-  EXPECT_TRUE(cluster.run(1, drives.remove(lost, cluster.soon())));
-  std::destroy_at(&memory);
-  std::construct_at(&memory, saved);
+  saved.revert();
   cluster.pass(5s);
   return cluster.count_unnoticed(1);
+}
+
+struct Revert {
+  bool is_recent = false;  // the metadata has had no report of the node since the snapshot
+  bool restarts = false;
+};
+
+void expect_new_shard_check_needed(Revert revert) {
+  for (const bool checks : {true, false}) {
+    bool drops_reports = false;
+    MarksCluster cluster{1, [&drops_reports](meta::pb::Command& command) {
+                           if (!drops_reports) return;
+                           without_heartbeats(command);
+                           if (command.has_confirm_shards())
+                             command.mutable_confirm_shards()->clear_count();
+                         }};
+    cluster.tunables.checks_new_shards = checks;
+    cluster.create(3);
+    cluster.pass(5s);
+    MachineSnapshot saved{cluster};
+    drops_reports = revert.is_recent;
+    cluster.put(3);
+    cluster.pass(5s);
+    saved.revert();
+    drops_reports = false;
+    if (revert.restarts) {
+      cluster.kill(1);
+      cluster.start(1);
+    } else {
+      cluster.put(3);
+      cluster.pass(5s);
+    }
+    EXPECT_EQ(cluster.count_unnoticed(1) == 0, checks);
+  }
 }
 
 // Kills a node amid uploads, and returns one drive to a snapshot from any earlier moment or branch.
@@ -271,6 +331,15 @@ TEST(DriveMarkSteps, heartbeats_reveal_a_machine_that_was_reverted_with_its_memo
   expect_step_needed(revert_with_memory, without_heartbeats);
 }
 
+TEST(RevertedMachines, the_loss_of_the_last_seconds_is_found) {
+  expect_new_shard_check_needed({.is_recent = true});
+}
+
+TEST(RevertedMachines, a_restart_does_not_hide_the_loss) {
+  expect_new_shard_check_needed({.restarts = true});
+  expect_new_shard_check_needed({.is_recent = true, .restarts = true});
+}
+
 TEST(DriveMarkSteps, random_rollbacks_reveal_a_removed_step) {
   MarksCluster cluster{1, without_upload_marks};
   EXPECT_GT(roll_back_every_drive(cluster, 3), 0U);
@@ -347,6 +416,7 @@ TEST(FullChecks, a_rollback_is_reported_while_another_drive_is_offline) {
 
 TEST(FullChecks, a_node_without_a_replica_needs_none_until_its_clock_jumps) {
   MarksCluster cluster{1, {}};
+  cluster.tunables.checks_new_shards = true;
   cluster.create(4);
   cluster.kill(3);
   cluster.start(3);
@@ -373,6 +443,7 @@ TEST_P(DriveRollbacks, a_verified_node_has_or_has_queued_every_shard) {
 
 TEST_P(DriveRollbacks, a_crash_of_all_nodes_amid_uploads_causes_no_full_check) {
   MarksCluster cluster{GetParam(), {}};
+  cluster.tunables.checks_new_shards = true;
   cluster.tunables.drive_count = 2;
   cluster.create(3);
   for (int round = 0; round < 3; ++round) {

@@ -93,6 +93,7 @@ class SimPlatform final : public node::Platform {
     options.care.audit.sweep_interval = tunables_.sweep_interval;
     options.care.audit.reconcile_interval = tunables_.reconcile_interval;
     options.care.audit.again_after = {5s, 40s};
+    if (!tunables_.checks_new_shards) options.care.checked_path.clear();
     options.balance.interval = 1s;
     options.balance.rest = 20s;
   }

@@ -31,6 +31,7 @@ struct Tunables {
   Duration write_epoch_interval = 5s;
   Duration repair_interval = 500ms;
   bool run_repair = true;
+  bool checks_new_shards = false;  // that check would hide a fault of the drive marks
   // The node has a configuration file and a members file, searches its drives for the metadata, and
   // keeps metadata copies. Fixtures that edit a node's files leave this off.
   bool is_installed = false;

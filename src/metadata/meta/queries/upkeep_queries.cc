@@ -236,6 +236,10 @@ Result<void> answer_drive_marks(State& state, const pb::GetDriveMarks& query, pb
     *out.add_marks() = *std::move(mark);
   }
   read_run_marks(state.view(), NodeId{query.node()}, out);
+  if (query.first_new_shard() > 0)
+    out.set_new_shards(
+        read_new_shards(state.view(), NodeId{query.node()}, query.first_new_shard() - 1));
+  if (out.has_check()) out.mutable_check()->clear_open_page();
   return {};
 }
 

@@ -134,9 +134,10 @@ void release_replaced(Transaction& txn, const ChunkLayout& before, const ChunkLa
 
 // A shard that its drive has lost since the acknowledgement becomes missing.
 void accept_new_shards(Transaction& txn, ChunkLayout& layout) {
-  for (ShardPlace& place : layout.places) {
+  for (std::size_t role = 0; role < layout.places.size(); ++role) {
+    ShardPlace& place = layout.places[role];
     const ShardReceipt receipt = std::exchange(place.receipt, {});
-    if (!place.is_stored || place.is_missing || accept_receipt(txn, place.node, receipt)) continue;
+    if (!place.is_stored || place.is_missing || accept_shard(txn, layout, role, receipt)) continue;
     place.is_missing = true;
     place.write_id = WriteId{};
   }
@@ -152,7 +153,7 @@ Result<void> accept_swapped_shards(Transaction& txn, const ChunkLayout& before,
     const bool is_kept =
         !old.is_missing && place.node == old.node && place.write_id == old.write_id;
     if (!place.is_stored || place.is_missing || is_kept) continue;
-    if (!accept_receipt(txn, place.node, receipt))
+    if (!accept_shard(txn, after, role, receipt))
       return make_error(ErrorCode::Conflict, "a drive has lost a new shard of the layout");
   }
   return {};

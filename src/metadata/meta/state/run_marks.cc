@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "model/new_shard.h"
 
 namespace predastore::meta {
 namespace {
@@ -12,6 +13,16 @@ namespace {
 // "V" node:8 is the DriveCheck, and "V" node:8 run:8 a RunMark.
 constexpr const char* kRunMarkRows = "V";
 constexpr int kListedRunsMax = 4096;
+// "W" node:8 page:8 is a NewShardPage.
+constexpr const char* kNewShardRows = "W";
+constexpr std::uint64_t kNewShardsPerPage = 16;
+constexpr std::uint64_t kNewShardPagesPerRead = 256;
+// More than a read, so that a node catches up after failed commands.
+constexpr std::uint64_t kConfirmedAtOnceMax = 2 * kNewShardPagesPerRead * kNewShardsPerPage;
+
+std::string new_shard_page_key(NodeId node, std::uint64_t page) {
+  return kNewShardRows + Encoder{}.be(node.value()).be(page).str();
+}
 
 std::string drive_check_key(NodeId node) { return kRunMarkRows + Encoder{}.be(node.value()).str(); }
 
@@ -95,8 +106,6 @@ bool merge_runs(const Transaction& txn, const pb::OpenDrives& command, RunMarkRo
   return is_complete;
 }
 
-}  // namespace
-
 // An unknown run gets a row, because a node acknowledges shards before its OpenDrives commits.
 bool accept_receipt(Transaction& txn, NodeId node, const ShardReceipt& receipt) {
   if (!txn.has_reached(feature::kExactMarks)) return true;
@@ -117,7 +126,72 @@ bool accept_receipt(Transaction& txn, NodeId node, const ShardReceipt& receipt) 
   return true;
 }
 
-void forget_run_marks(Transaction& txn) { erase_mark_rows(txn.state.view(), kRunMarkRows); }
+void log_new_shard(StateView& view, NodeId node, const NewShard& shard) {
+  pb::DriveCheck check = get_drive_check(view, node);
+  const std::uint64_t page_number = check.logged() / kNewShardsPerPage;
+  check.mutable_open_page()->append(shard.encode());
+  check.set_logged(check.logged() + 1);
+  if (check.logged() % kNewShardsPerPage == 0) {
+    pb::NewShardPage page;
+    page.mutable_entries()->swap(*check.mutable_open_page());
+    view.put(kTopology, new_shard_page_key(node, page_number), encode_record(std::move(page)));
+  }
+  view.put(kTopology, drive_check_key(node), encode_record(std::move(check)));
+}
+
+}  // namespace
+
+bool accept_shard(Transaction& txn, const ChunkLayout& layout, std::size_t role,
+                  const ShardReceipt& receipt) {
+  const ShardPlace& place = layout.places[role];
+  if (!accept_receipt(txn, place.node, receipt)) return false;
+  if (receipt.is_empty() || !txn.has_reached(feature::kExactMarks)) return true;
+  const ShardKey key{layout.object_id, layout.chunk_index,
+                     ShardRole{static_cast<std::uint8_t>(role)}};
+  log_new_shard(txn.state.view(), place.node, {key, place.write_id});
+  return true;
+}
+
+void forget_run_marks(Transaction& txn) {
+  erase_mark_rows(txn.state.view(), kRunMarkRows);
+  erase_mark_rows(txn.state.view(), kNewShardRows);
+}
+
+std::string read_new_shards(StateView& view, NodeId node, std::uint64_t skipped) {
+  const pb::DriveCheck check = get_drive_check(view, node);
+  std::string entries;
+  if (skipped < check.confirmed() || skipped >= check.logged()) return entries;
+  const std::uint64_t first = skipped / kNewShardsPerPage;
+  for (std::uint64_t number = first; number < first + kNewShardPagesPerRead; ++number) {
+    if (number == check.logged() / kNewShardsPerPage) {
+      entries += check.open_page();
+      break;
+    }
+    const auto page =
+        view.get_record<pb::NewShardPage>(kTopology, new_shard_page_key(node, number));
+    if (!page) break;
+    entries += page->entries();
+  }
+  entries.erase(0, skipped % kNewShardsPerPage * NewShard::kSizeBytes);
+  return entries;
+}
+
+Result<void> apply_confirm_shards(Transaction& txn, pb::ConfirmShards& command) {
+  const NodeId node{command.node()};
+  StateView& view = txn.state.view();
+  pb::DriveCheck check = get_drive_check(view, node);
+  if (command.count() > check.logged())
+    return make_error(ErrorCode::Conflict, "the node's log of new shards is shorter");
+  if (command.count() <= check.confirmed()) return {};
+  const auto count =
+      std::min<std::uint64_t>(command.count(), check.confirmed() + kConfirmedAtOnceMax);
+  for (std::uint64_t page = check.confirmed() / kNewShardsPerPage; page < count / kNewShardsPerPage;
+       ++page)
+    view.erase(kTopology, new_shard_page_key(node, page));
+  check.set_confirmed(count);
+  view.put(kTopology, drive_check_key(node), encode_record(std::move(check)));
+  return {};
+}
 
 void read_run_marks(StateView& view, NodeId node, pb::DriveMarks& out) {
   const std::string prefix = drive_check_key(node);

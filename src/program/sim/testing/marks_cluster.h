@@ -143,6 +143,7 @@ class MarksCluster {
   }
 
   node::Node& node(std::size_t machine) { return node_at(cluster_->life(machine)); }
+  FileSystem& files(std::size_t machine) { return *cluster_->life(machine)->host.files; }
   Instant soon() const { return scheduler_.now() + 30s; }
   void pass(Duration time) {
     scheduler_.run([] { return false; }, scheduler_.now() + time);

@@ -82,7 +82,7 @@ DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
       gate_(gate),
       shards_(std::make_unique<Shards>(drives, may_sweep)),
       audit_(env, with_self(options_.audit, self), meta, *shards_),
-      exact_(env, self, meta, drives, audit_) {
+      exact_(env, self, meta, drives, audit_, options_.checked_path) {
   audit_.on_done = [this] {
     is_reconciled_ = true;
     if (!is_exact_ && !compared_.empty()) exact_.note_verified();
@@ -143,8 +143,7 @@ Task<Result<void>> DriveCare::update_feature_level() {
   co_return Result<void>{};
 }
 
-// A virtual machine may be reverted with its memory before ExactMarks has sent another heartbeat.
-// Its clock then steps forward by the snapshot's age.
+// The clock of a virtual machine that is reverted with its memory steps by the snapshot's age.
 void DriveCare::check_clock() {
   const std::int64_t offset_ms = (env_.clock.wall_now().time_since_epoch() / 1ms) -
                                  (env_.clock.now().time_since_epoch() / 1ms);
@@ -176,6 +175,7 @@ Task<Result<void>> DriveCare::update_reported_marks() {
 
 Instant DriveCare::next_run(Instant now) {
   if (last_error()) return now + kRetryAfter;
+  if (is_exact_ && exact_.new_shards().has_backlog()) return now;
   if (is_exact_) return next_beat(now, std::min(options_.report_interval, kMarksPollInterval));
   return has_news() ? now : next_report_;
 }

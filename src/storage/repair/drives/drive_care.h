@@ -21,6 +21,7 @@ struct DriveCareOptions {
   AuditOptions audit;
   // Exists once the cluster has exact marks, which a starting node without a replica cannot know.
   std::string exact_note_path{};
+  std::string checked_path{};  // of NewShardCheck
 };
 
 // Runs the audit of a node's drives, and requests a full check when they may have lost shards.

@@ -32,6 +32,10 @@ std::uint64_t sum_of_marks(const meta::pb::DriveMarks& marks) {
   return sum;
 }
 
+NewShardCounts new_shard_counts(const meta::pb::DriveMarks& marks) {
+  return {marks.check().logged(), marks.check().confirmed()};
+}
+
 }  // namespace
 
 // The only place that lets a start skip the full check. Apply has compared the runs with the marks.
@@ -59,8 +63,9 @@ Task<Result<void>> ExactMarks::update() {
   if (running_ &&
       (running_->lost != marks.check().lost() || running_->unreconciled != drives_.unreconciled()))
     running_.reset();
+  const NewShardCounts log = new_shard_counts(marks);
   if (running_) {
-    if (audit_.is_requested()) co_return Result<void>{};
+    if (audit_.is_requested()) co_return co_await new_shards_.advance(log);
     const Check ended = *running_;
     if (marks.check().completed() < ended.number) {
       PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), ended.number));
@@ -73,7 +78,8 @@ Task<Result<void>> ExactMarks::update() {
     co_return co_await start_check(marks.check());
   }
   rolled_back_.clear();
-  is_verified_ = true;
+  PREDA_CO_CHECK(co_await new_shards_.advance(log));
+  if (!new_shards_.has_backlog()) is_verified_ = true;
   co_return Result<void>{};
 }
 
@@ -132,11 +138,19 @@ Task<Result<meta::pb::DriveMarks>> ExactMarks::fetch_marks() {
     is_reverted_ = repeats_check_ = true;
     is_verified_ = false;
   }
+  const NewShardCounts log = new_shard_counts(marks);
+  const bool has_gap = co_await new_shards_.detect_gap(log);
+  if (has_gap) {
+    telemetry::log_warn("detected that the data directory was reverted or replaced",
+                        {{"confirmed_shards", log.confirmed}});
+    is_reverted_ = true;
+    is_verified_ = false;
+  }
   co_return marks;
 }
 
-// A reverted machine reuses its sequences, and may pass the marks before it reads them. So the
-// revision rises whenever the marks have. After a failure, the next update tries again.
+// A revert also undoes moves between drives, which the log of new shards omits. So the revision
+// rises whenever the marks have. After a failure, the next update tries again.
 Task<void> ExactMarks::send_heartbeat(meta::pb::DriveMarks* marks) {
   const std::uint64_t revision = marks->check().revision();
   const std::uint64_t sum = sum_of_marks(*marks);

@@ -7,6 +7,7 @@
 
 #include "env/environment.h"
 #include "meta/meta_service.h"
+#include "repair/drives/new_shard_check.h"
 #include "repair/maintenance/audit.h"
 #include "shard/drives/drive_set.h"
 
@@ -26,8 +27,13 @@ class ExactMarks {
  public:
   // `meta`, `drives` and `audit` outlive this.
   ExactMarks(Environment env, NodeId self, meta::MetaService& meta, shard::DriveSet& drives,
-             Audit& audit)
-      : env_(std::move(env)), self_(self), meta_(meta), drives_(drives), audit_(audit) {}
+             Audit& audit, std::string checked_path)
+      : env_(std::move(env)),
+        self_(self),
+        meta_(meta),
+        drives_(drives),
+        audit_(audit),
+        new_shards_(env_, self, meta, drives, std::move(checked_path)) {}
 
   // Call it when a drive changes or a pass ends, and periodically. While a drive is being opened or
   // waited for, it reports rollbacks but starts no check.
@@ -38,6 +44,7 @@ class ExactMarks {
   // The repair queue has every shard that the drives lacked when they were opened.
   bool is_verified() const { return is_verified_; }
   std::size_t rolled_back_count() const { return rolled_back_.size(); }
+  NewShardCheck& new_shards() { return new_shards_; }
 
  private:
   struct Check {
@@ -57,6 +64,7 @@ class ExactMarks {
   meta::MetaService& meta_;
   shard::DriveSet& drives_;
   Audit& audit_;
+  NewShardCheck new_shards_;
   std::optional<Check> running_;
   std::set<DriveId> rolled_back_;                         // until the check has ended
   std::set<std::pair<RunId, Sequence>> unreached_marks_;  // each is reported once

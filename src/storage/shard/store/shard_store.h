@@ -109,6 +109,7 @@ struct ShardStoreOptions {
   std::function<Task<Result<void>>(std::vector<ShardKey> shards)> queue_repairs;
   std::function<bool()> has_clients;     // on this node; may be empty
   std::function<bool()> gives_receipts;  // the cluster has feature::kExactMarks; may be empty
+  std::function<void(const ShardKey&, WriteId)> on_receipt;  // the shard is durable; may be empty
   JournalFiles journal;
   // As on_damage; after every file, and once before the first. It is logged as well, every some
   // seconds.
