@@ -120,8 +120,8 @@ class ThreeNodes(unittest.TestCase):
         self.nodes[2] = Shell(self.machines, 5)
         self.nodes[2].mount_disk("mnt/hdd1")
         self.nodes[2].join(self.first)
-        self.machines.stop(3)
         self.first.wait(*steps("monitoring", "Mute a problem"))
+        self.machines.stop(3)
         follow(self.first, "nodes", "A node is down")
         replace, check = steps("nodes", "Replace a node")
         self.first.wait(replace)  # It is rejected until the node counts as down.

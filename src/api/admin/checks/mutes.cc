@@ -42,6 +42,11 @@ Result<void> Mutes::add(const api::MuteRequest& request, const api::Status& stat
     return make_error(ErrorCode::InvalidArgument, "a mute lasts from 1 second to 365 days");
   std::vector<api::Problem> problems = status.problems;
   problems.insert(problems.end(), status.muted.begin(), status.muted.end());
+  // Planned work is muted before the node stops.
+  for (const api::NodeStatus& node : status.nodes) {
+    if (request.code == "node_down" && request.resource == node.name)
+      problems.push_back({.code = request.code, .severity = "error", .resource = node.name});
+  }
   if (std::ranges::none_of(problems, [&](const auto& each) { return selects(request, each); }))
     return no_match("current problem", problems);
 

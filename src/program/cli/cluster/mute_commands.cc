@@ -49,7 +49,8 @@ void add_mute_commands(Command& health, const std::string& config_file,
   mute.parsed("--for", request.seconds, parse_mute_seconds, "Mute for this long, such as 2h or 7d")
       .required();
   mute.footer(
-      "A muted problem raises no alert. A cluster with reduced redundancy stays degraded.\n\n"
+      "A muted problem raises no alert. A cluster with reduced redundancy stays degraded.\n"
+      "For planned work, you can mute node_down for a node that still runs.\n\n"
       "EXAMPLES\n"
       "    predastore health mute drive_near_full --for 3d\n"
       "    predastore health mute node_down n3 --for 2h");
