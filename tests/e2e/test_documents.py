@@ -155,12 +155,16 @@ class Documents(unittest.TestCase):
 
     def enable_https(self, machines):
         create, install, *activate = manual.steps(HTTPS, "Enable HTTPS")
+        first = machines[0]
+        first.run(create)
         for number, machine in enumerate(machines, 1):
-            machine.run(create.commands.replace("10.0.0.1", f"10.0.0.{number}"))
+            for name in ("s3.pem", "s3.key"):
+                (machine.directory / name).write_bytes((first.directory / name).read_bytes())
             machine.run(install)
             configure_https(machine.root / "etc/predastore/predastore.toml")
-            for step in activate:
-                machine.run(step)
+            output = "".join(machine.run(step) for step in activate)
+            self.assertIn("valid for: localhost, 127.0.0.1, 10.0.0.1, 10.0.0.2, 10.0.0.3\n", output)
+            first.wait(f"curl -fsS --noproxy '*' --cacert s3.pem https://10.0.0.{number}:9000/-/live")
 
 
 @needs_aws

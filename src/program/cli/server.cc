@@ -27,6 +27,7 @@
 #include "config/config.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
+#include "crypto/host_names.h"
 #include "crypto/key_files.h"
 #include "drives/mount_points.h"
 #include "drives/unmounted_drive.h"
@@ -200,6 +201,20 @@ std::vector<std::string> check_access_of_service(const node::Config& config) {
   return warnings;
 }
 
+// Only the operator knows which names the clients use.
+void print_https_names(const node::Config& config) {
+  if (config.s3_tls_certificate_file.empty()) return;
+  const auto pem = node::load_text(config.s3_tls_certificate_file);
+  if (!pem) return;
+  const auto names = crypto::host_names_of(*pem);
+  if (!names) return;
+  if (names->empty()) {
+    fmt::print("the HTTPS certificate has no subjectAltName, so most clients reject it\n");
+  } else {
+    fmt::print("the HTTPS certificate is valid for: {}\n", fmt::join(*names, ", "));
+  }
+}
+
 int config_check(const std::string& config_file, bool is_json) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
@@ -225,6 +240,7 @@ int config_check(const std::string& config_file, bool is_json) {
   for (const std::string& warning : warnings)
     fmt::print(stderr, "{}: warning: {}\n", config_file, warning);
   if (!errors.empty()) return kExitConfig;
+  print_https_names(*check.config);
   fmt::print("{}: good\n", config_file);
   return kExitOk;
 }
