@@ -64,14 +64,15 @@ def iam_actions() -> list[tuple[str, dict[str, str]]]:
 
 
 def s3_requests(bucket: str) -> list[tuple[str, dict[str, str]]]:
-    """A request for every row of the S3 reference, which a test compares with the router."""
-    page = (harness.ROOT / "docs/reference/s3.md").read_text()
+    """A request for every operation of the router on a bucket or an object."""
+    table = (harness.ROOT / "src/api/s3/operation_table.cc").read_text()
+    rows = set(re.findall(r'"([A-Z]+)",\s+(bucket|object)((?:,\s+"[^"]*"){0,2})', table))
     requests = []
-    for method, path, query in re.findall(r"^\| \w+ \| `(\w+) /(\S*?)(?:\?(\S+))?`", page, re.M):
-        if method != "OPTIONS" and path.lower() in ("bucket", "bucket/key"):
-            fields = dict(pair.partition("=")[::2] for pair in query.split("&") if pair)
+    for method, scope, selectors in sorted(rows):
+        if method != "OPTIONS":
+            fields = dict(pair.partition("=")[::2] for pair in re.findall(r"[\w=-]+", selectors))
             fields |= {name: "1" for name in ("partNumber", "uploadId") if name in fields}
-            key = {"key": "secret"} if "/" in path else {}
+            key = {"key": "secret"} if scope == "object" else {}
             requests.append((method, {"bucket": bucket} | key | fields))
     return requests
 
@@ -115,7 +116,7 @@ class Tenants(OneServerTest):
 
     def allowed_s3_requests(self, browser: Browser, bucket: str) -> list[object]:
         requests = s3_requests(bucket)
-        self.assertGreater(len(requests), 60)
+        self.assertGreater(len(requests), 100)
         return [each for each in requests if not is_denied(browser, *each)]
 
     def test_no_api_opens_the_bucket_of_another_account(self) -> None:

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <sstream>
 
 #include "s3/operation.h"
@@ -9,21 +10,27 @@
 namespace predastore::s3 {
 namespace {
 
-TEST(Documentation, has_a_row_for_every_operation_and_says_which_are_built) {
+TEST(Documentation, lists_every_operation_and_says_which_are_built) {
   std::filesystem::path root = std::filesystem::current_path();
   while (!exists(root / "docs" / "reference/s3.md") && root.has_relative_path())
     root = root.parent_path();
   std::ifstream file{root / "docs" / "reference/s3.md"};
   ASSERT_TRUE(file.is_open());
-  std::stringstream text;
-  text << file.rdbuf();
-  const std::string page = text.str();
+  std::string line;
+  while (std::getline(file, line) && line != "## Operations") continue;
+  std::map<std::string, bool> is_built;
+  while (std::getline(file, line)) {
+    if (!line.starts_with("- **")) continue;
+    std::istringstream names{line.substr(line.find(' ', line.find(':')))};
+    for (std::string name; names >> name;) {
+      name.pop_back();  // a comma or the final period
+      is_built[name] = !line.starts_with("- **Not implemented");
+    }
+  }
   for (const OperationInfo& info : operation_table()) {
-    const std::size_t row = page.find("| " + std::string(info.name) + " |");
-    ASSERT_NE(row, std::string::npos) << info.name;
-    const std::string line = page.substr(row, page.find('\n', row) - row);
-    const bool says_no = line.find("| no |") != std::string::npos;
-    EXPECT_EQ(says_no, !info.is_built()) << line;
+    const auto listed = is_built.find(std::string{info.name});
+    ASSERT_TRUE(listed != is_built.end()) << info.name;
+    EXPECT_EQ(listed->second, info.is_built()) << info.name;
   }
 }
 

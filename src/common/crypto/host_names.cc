@@ -8,8 +8,9 @@ namespace predastore::crypto {
 
 Result<std::vector<std::string>> host_names_of(std::string_view pem) {
   PREDA_TRY(const CertPtr certificate, read_certificate(pem));
-  const std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>> names{static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr))};
+  const std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>> names{
+      static_cast<GENERAL_NAMES*>(
+          X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr))};
   std::vector<std::string> hosts;
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);

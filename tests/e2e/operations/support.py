@@ -13,12 +13,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 import harness  # noqa: E402
 from harness import KIB, MIB, Pattern, wait_for  # noqa: E402, F401 (for the files)
 
-TABLE_ROW = re.compile(r"^\| (\w+) \| `[^`]*` \| (yes|partly|unset|no) \|", re.M)
+STATES = {"Supported": "yes", "Partly": "partly", "Always": "unset", "Not": "no"}
 
 
 def table():
     """{operation: "yes", "partly", "unset" or "no"} of docs/reference/s3.md, which a unit test holds against the router's own table."""
-    rows = dict(TABLE_ROW.findall((harness.ROOT / "docs" / "reference/s3.md").read_text()))
+    page = (harness.ROOT / "docs/reference/s3.md").read_text().partition("## Operations")[2]
+    lists = re.findall(r"(?m)^- \*\*(\w+).*?:(.*)", page)
+    rows = {name: STATES[label] for label, names in lists for name in re.findall(r"\w+", names)}
     assert len(rows) > 50, rows
     return rows
 
