@@ -37,6 +37,7 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
 
 Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  const std::pair placement{bucket.rs, bucket.pool};
   // The operator of a standby chooses its scheme, pool and compression.
   if (command.has_quota() || txn.import_epoch != ImportEpoch{}) {
     PREDA_CHECK(check_import_epoch(txn, bucket));
@@ -78,6 +79,9 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
     bucket.owner = command.owner();
     note_owner_change(txn.state, bucket);
     count_document_change(txn, bucket.incarnation);  // for the caches of access settings
+  }
+  if (placement != std::pair{bucket.rs, bucket.pool}) {
+    PREDA_CHECK(repeat_migrations(txn, bucket.name));
   }
   txn.state.put_bucket(bucket);
   return to_message(bucket);

@@ -73,6 +73,18 @@ Result<pb::Job> ensure_job(Transaction& txn, JobKind kind) {
   return add_job(txn, kind, {}, std::numeric_limits<std::size_t>::max());
 }
 
+Result<void> repeat_migrations(Transaction& txn, std::string_view bucket) {
+  if (!txn.has_reached(feature::kCleanPasses)) return {};
+  for (JobRecord& job : txn.state.jobs()) {
+    if (job.kind != JobKind::rs_migrate || job.state != JobState::running) continue;
+    if (!bucket.empty() && !job.argument.empty() && job.argument != bucket) continue;
+    job.claim += 1;
+    job.progress.clean_under.clear();
+    PREDA_CHECK(store_job(txn, std::move(job)));
+  }
+  return {};
+}
+
 Result<pb::Job> apply_claim_job(Transaction& txn, pb::ClaimJob& command) {
   auto job = txn.state.find_job(JobId{command.id()});
   if (!job) return make_error(Reason::no_job);

@@ -78,6 +78,7 @@ Result<void> apply_set_storage_class(Transaction& txn, pb::SetStorageClass& comm
   auto entry = std::ranges::lower_bound(classes, wanted->name, {}, &StorageClass::name);
   if (entry == classes.end() || entry->name != wanted->name)
     entry = classes.insert(entry, StorageClass{.name = wanted->name});
+  const std::pair placement{entry->rs, entry->pool};
   if (command.has_rs()) entry->rs = wanted->rs;
   if (command.has_pool()) entry->pool = wanted->pool;
   const bool has_choice = entry->pool || (entry->rs && has_pools(txn.system));
@@ -85,6 +86,9 @@ Result<void> apply_set_storage_class(Transaction& txn, pb::SetStorageClass& comm
     PREDA_CHECK(check_class_pool(txn, *entry));
   } else if (command.has_rs() && wanted->rs) {
     PREDA_CHECK(check_class_fits_ring(txn, *wanted->rs));
+  }
+  if (placement != std::pair{entry->rs, entry->pool}) {
+    PREDA_CHECK(repeat_migrations(txn, {}));
   }
   if (command.has_compression()) entry->compression = wanted->compression;
   if (!entry->rs && !entry->pool && entry->compression == Compression::by_default)

@@ -207,5 +207,7 @@ void forget_placement(Transaction& txn, const ObjectPart& part);
 // ---- jobs.cc
 // Starts the job without an argument, or resumes the active one.
 Result<pb::Job> ensure_job(Transaction& txn, JobKind kind);
+// Makes the running migrations of a bucket (empty: of any) repeat their pass, with a new worker.
+Result<void> repeat_migrations(Transaction& txn, std::string_view bucket);
 
 }  // namespace predastore::meta

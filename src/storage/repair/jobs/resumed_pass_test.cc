@@ -99,6 +99,18 @@ TEST_F(ResumedPass, a_clean_migration_is_not_repeated) {
   EXPECT_FALSE(is_pass_repeated());
 }
 
+TEST_F(ResumedPass, a_new_scheme_also_reaches_the_objects_behind_the_cursor) {
+  interrupt(JobKind::rs_migrate);
+  meta::BucketOptions options;
+  options.bucket = "b";
+  options.rs = RsConfig{2, 2};
+  ASSERT_TRUE(run(meta().set_bucket_options(options, soon())));
+  JobProgress progress = job().progress;
+  progress.cursor = "b/z";
+  ASSERT_TRUE(lead(progress, 1000));
+  EXPECT_EQ(control_->progress().items_done, kItems);
+}
+
 TEST_F(ResumedPass, a_pause_repeats_the_pass) {
   interrupt(JobKind::rs_migrate);
   for (const JobState state : {JobState::paused, JobState::running})
