@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 
+#include "base/shell_word.h"
 #include "cluster/health/repair_outlook.h"
 
 namespace predastore::admin {
@@ -110,16 +111,6 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "A problem may be hidden. Correct the other problems first. If this one remains, check the "
      "load and the logs of the nodes."},
 });
-
-std::string shell_word(std::string_view text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
-  };
-  if (std::ranges::all_of(text, is_plain)) return std::string{text};
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string{"'\\''"} : std::string(1, c);
-  return quoted + "'";
-}
 
 // The general advice applies while no rebuild runs.
 Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& name,

@@ -17,6 +17,7 @@
 #include "node/listen_address.h"
 #include "procedures/ranges.h"
 #include "procedures/start/node_directory.h"
+#include "base/shell_word.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -77,7 +78,7 @@ bool is_run_by_systemd(const std::string& config_file) {
 
 Result<bool> start_node(const std::string& config_file, bool is_wanted) {
   if (!is_installed(config_file)) {
-    fmt::print("next: predastore server --config {}\n", config_file);
+    fmt::print("next: predastore server --config {}\n", shell_word(config_file));
     return false;
   }
   if (!is_wanted || !is_run_by_systemd(config_file)) {

@@ -13,6 +13,7 @@
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
+#include "base/shell_word.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::node {
@@ -68,7 +69,7 @@ void Node::explain_missing_metadata() const {
       "stop one node and run `predastore recover --config {}` there. It finds the newest source, "
       "and uses `meta restore --from-drives` or `meta recover`. "
       "To start an empty cluster instead, delete the data and the members file ({}) of every node",
-      config().path, parts_->members_file->path());
+      shell_word(config().path), parts_->members_file->path());
   if (!parts_->replica->status().failure.empty())
     advice = "If no leader appears, stop one node and run `predastore recover` there";
   telemetry::log_warn("found no usable metadata for an existing cluster; waiting for its leader",

@@ -62,6 +62,7 @@
 #include "node/startup_progress.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
+#include "base/shell_word.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::node {
@@ -529,7 +530,7 @@ class Process final : public Platform {
         "predastore {} node {}\n  S3              {}://{}\n  admin API       https://{}\n"
         "  status          predastore status --config {}\n",
         build_name(), config_.node_name, s3_certificate_ ? "https" : "http", config_.s3_address,
-        config_.admin_address, config_.path);
+        config_.admin_address, shell_word(config_.path));
     if (s3_->serves_console()) fmt::print("  console         {}\n", console_url());
     std::fflush(stdout);
   }

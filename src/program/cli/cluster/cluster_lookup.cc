@@ -14,6 +14,7 @@
 #include "cli/server/data_location.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
+#include "base/shell_word.h"
 #include "procedures/start/node_directory.h"
 
 namespace predastore::cli {
@@ -33,7 +34,7 @@ Result<ClusterLocation> locate_in(const std::string& directory) {
       procedures::node_directory_in(directory) + "/metadata/node/predastore.toml";
   const std::string advice =
       std::filesystem::exists(saved, error)
-          ? "This is a drive of a node: pass --config " + saved
+          ? "This is a drive of a node: pass --config " + shell_word(saved)
           : "Pass --dir DIR or --config FILE. A new node has no configuration while it waits for "
             "its peers: check its log. If the first drive has failed or is not mounted, "
             "pass --config OTHER_DRIVE/metadata/node/predastore.toml";
@@ -51,9 +52,9 @@ std::map<std::string, ClusterLocation> candidates_among(const RunningServers& se
     if (server.config_file.empty()) {
       candidates[fmt::format("process {}, whose configuration was not found", server.pid)] = {};
     } else if (demo_exists(parent) && std::filesystem::exists(home / "server.pid", error)) {
-      candidates["--dir " + parent] = {parent + "/n1/predastore.toml", parent};
+      candidates["--dir " + shell_word(parent)] = {parent + "/n1/predastore.toml", parent};
     } else {
-      candidates["--config " + server.config_file] = {server.config_file};
+      candidates["--config " + shell_word(server.config_file)] = {server.config_file};
     }
   }
   return candidates;
@@ -131,7 +132,7 @@ Result<std::string> locate_node(const std::string& directory) {
   if (!location.demo_directory.empty() && std::filesystem::exists(directory + "/n2", error))
     return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format("{0} contains several nodes. Select one, as in --dir {0}/n1", directory));
+        fmt::format("{0} contains several nodes. Select one, as in --dir {0}/n1", shell_word(directory)));
   return location.config_file;
 }
 

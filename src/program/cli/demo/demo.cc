@@ -23,6 +23,7 @@
 #include "cli/run/run_directory.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"
+#include "base/shell_word.h"
 #include "env/host.h"
 
 namespace predastore::cli {
@@ -50,7 +51,7 @@ std::string program_name() {
 }
 
 std::string command_of(const DemoLayout& layout, const std::string& command) {
-  return fmt::format("{} demo {} --dir {}", program_name(), command, layout.directory);
+  return fmt::format("{} demo {} --dir {}", program_name(), command, shell_word(layout.directory));
 }
 
 struct DemoOptions {
@@ -200,7 +201,7 @@ void print_banner(const DemoLayout& layout) {
       "  {}\n",
       build_name(), counted(layout.nodes.size(), "node"), first.rs.data_shards,
       first.rs.parity_shards, layout.directory, endpoints.substr(1), console, first.root_key_file,
-      layout.directory, command_of(layout, "env"), program_name(), layout.directory,
+      layout.directory, command_of(layout, "env"), program_name(), shell_word(layout.directory),
       what_may_fail(layout), command_of(layout, "stop"));
   std::fflush(stdout);
 }
@@ -330,7 +331,7 @@ int demo_start(const std::string& directory, std::uint32_t number) {
       std::this_thread::sleep_for(kLookAgainAfter);
     }
     fmt::print("node {} is running (pid {})\nnext: {} status --dir {}\n", number, pid,
-               program_name(), layout.directory);
+               program_name(), shell_word(layout.directory));
     return {};
   });
 }
@@ -348,7 +349,7 @@ int demo_resume(const std::string& directory, std::uint32_t number) {
   return with_node(directory, number, [number](const DemoLayout& layout) -> Result<void> {
     PREDA_CHECK(signal_server(layout, number, SIGCONT));
     fmt::print("node {} was resumed\nnext: {} status --dir {}\n", number, program_name(),
-               layout.directory);
+               shell_word(layout.directory));
     return {};
   });
 }
@@ -357,7 +358,7 @@ int demo_stop(const std::string& directory) {
   PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
   const std::uint32_t count = stop_servers(layout, kStopPatience);
   fmt::print("stopped {}. Restart the cluster with `{} demo --dir {}`\n", counted(count, "node"),
-             program_name(), layout.directory);
+             program_name(), shell_word(layout.directory));
   return kExitOk;
 }
 

@@ -14,6 +14,7 @@
 #include "env/config_files.h"
 #include "env/system_random.h"
 #include "procedures/start/new_cluster.h"
+#include "base/shell_word.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -151,7 +152,7 @@ Result<DemoLayout> load_demo(const std::string& directory) {
     return make_error(ErrorCode::NotFound,
                       fmt::format("found no demo cluster in {}. Pass --dir, or create the demo "
                                   "with `predastore demo --dir {}`",
-                                  directory, directory));
+                                  directory, shell_word(directory)));
   DemoLayout layout;
   std::error_code error;
   layout.directory = fs::absolute(directory, error).lexically_normal().string();

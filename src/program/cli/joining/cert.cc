@@ -17,6 +17,7 @@
 #include "env/system_random.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/keys/stored_keys.h"
+#include "base/shell_word.h"
 #include "procedures/node_files.h"
 
 namespace predastore::cli {
@@ -80,13 +81,13 @@ Result<void> init(const CertOptions& options) {
         "to replace the CA of an existing cluster:\n"
         "next, on every machine: predastore cert rotate trust --ca {}\n"
         "for a new cluster:\n",
-        options.directory);
+        shell_word(options.directory));
   fmt::print(
       "note: node certificates can administer the cluster too, unless operator.pem is next to\n"
       "      ca.pem on every node at the first start. To restrict administration later, run\n"
       "      `predastore cluster set --admin operators` as an operator.\n"
       "next: predastore cert issue --ca {} --host HOST --out n1\n",
-      options.directory);
+      shell_word(options.directory));
   return {};
 }
 
@@ -110,7 +111,7 @@ Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   fmt::print("certificate  {0}.pem\nkey          {0}.key (only {1} may read it)\n", out,
              options.name);
   if (role == crypto::Role::operating)
-    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n", out);
+    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n", shell_word(out));
   return {};
 }
 

@@ -16,6 +16,7 @@
 #include "model/rs_scheme.h"
 #include "procedures/host_check.h"
 #include "procedures/recovery/adopt_drives.h"
+#include "crypto/holder.h"
 #include "procedures/start/first_node.h"
 
 namespace predastore::cli {
@@ -113,6 +114,11 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
       key.access_key_id, key.secret_access_key, config.region);
 }
 
+std::string node_name_error(const std::string& name) {
+  if (crypto::is_holder_name(name) && !name.starts_with('-')) return {};
+  return "a node name has 1 to 64 characters of A-Z a-z 0-9 . _ @ -, and does not start with -";
+}
+
 void add_pool_option(Command& command, std::vector<std::string>& items) {
   command
       .option("--pool", items,
@@ -152,7 +158,7 @@ void add_cluster_init_command(Command& cluster) {
   auto& is_started = init.state(true);
   auto& pools = init.state<std::vector<std::string>>();
   init.runs(cluster_init, node, is_started, pools);
-  init.option("--node-name,--name", node.name, "Set the node name").shows_default();
+  init.option("--node-name,--name", node.name, "Set the node name").shows_default().check(node_name_error);
   add_address_options(init, node.address);
   init.parsed(
       "--rs", node.rs, parse_rs,

@@ -13,6 +13,7 @@
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "crypto/key_files.h"
+#include "base/shell_word.h"
 #include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
@@ -63,7 +64,7 @@ int put_into_ring(const ClusterChoice& cluster, const std::string& name) {
   const auto applied = call_cluster(cluster, api::kApplyRing, {}, request);
   if (applied.exit_code != 0) return applied.exit_code;
   fmt::print("node {} is in the ring, epoch {}\nnext: predastore job wait {} --dir {}\n", name,
-             applied.body.epoch.value_or(0), applied.body.job.value_or(0), cluster.directory);
+             applied.body.epoch.value_or(0), applied.body.job.value_or(0), shell_word(cluster.directory));
   return kExitOk;
 }
 
@@ -73,7 +74,7 @@ int wait_until_taken_in(const ClusterChoice& cluster, const std::string& name) {
     const auto reply = call_cluster(cluster, api::kShowRing);
     if (std::ranges::count(reply.body.current.slots, name, &api::Slot::name) > 0) {
       fmt::print("node {} is in the ring\nnext: predastore job ls --dir {}\n", name,
-                 cluster.directory);
+                 shell_word(cluster.directory));
       return kExitOk;
     }
     std::this_thread::sleep_for(kLookAgainAfter);
@@ -206,7 +207,7 @@ void add_node_add_command(Command& node) {
   ClusterCommand add{node, "add", "Add a node, and generate its files"};
   auto& options = add.state<NodeAddOptions>();
   add.runs(node_add, options);
-  add.option("NAME", options.name, "Name of the new node").required();
+  add.option("NAME", options.name, "Name of the new node").required().check(node_name_error);
   add.option("--ca", options.ca_directory, "Read ca.pem and ca.key from this directory").required();
   add_address_options(add, options.address);
   add.option("--out", options.out, "Write the node's files to this new directory").required();
@@ -234,7 +235,7 @@ int demo_add(const std::string& directory, bool is_spare) {
   if (started != kExitOk) return started;
   if (is_spare) {
     fmt::print("next: predastore node replace OLD --with {} --dir {}\n", files.node.name,
-               cluster.directory);
+               shell_word(cluster.directory));
     return kExitOk;
   }
   return is_taken_in ? wait_until_taken_in(cluster, files.node.name)

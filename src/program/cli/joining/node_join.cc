@@ -33,6 +33,7 @@
 #include "procedures/keys/stored_keys.h"
 #include "procedures/pool_options.h"
 #include "procedures/recovery/adopt_drives.h"
+#include "base/shell_word.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -189,7 +190,7 @@ Result<std::string> read_token(const NodeJoinOptions& options) {
         fmt::format("cannot find {}, but {} already contains a node. A successful join "
                     "deletes its token file. Start the node unless it is running, and check "
                     "`predastore status --config {}`",
-                    file, options.directory, config_file));
+                    file, options.directory, shell_word(config_file)));
   if (file != "-") return node::load_text(file);
   return std::string{std::istreambuf_iterator<char>{std::cin}, {}};
 }
@@ -382,14 +383,14 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
   if (is_taken_in(token)) {
     fmt::print(
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
-        config == procedures::kInstalledConfig ? "" : " --config " + config);
+        config == procedures::kInstalledConfig ? "" : " --config " + shell_word(config));
   } else {
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
         "      an operator certificate (PREDASTORE_OPERATOR):\n"
         "      predastore ring assign {}\n"
         "      predastore ring apply --sum SUM\n",
-        token.node.name);
+        shell_word(token.node.name));
   }
   return kExitOk;
 }
@@ -432,7 +433,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
              "The token grants this node's identity: treat it as a password.\n"
              "next, on the new machine: predastore node join --token {}\n",
              options.name, token.node.id.value(), time_text(token.expires_ms),
-             options.out.empty() ? "FILE" : options.out);
+             options.out.empty() ? "FILE" : shell_word(options.out));
   return kExitOk;
 }
 
@@ -471,7 +472,7 @@ void add_joining_commands(Command& node) {
   ClusterCommand token{node, "token", "Register a new node and create its join token"};
   auto& wanted = token.state<NodeTokenOptions>();
   token.runs(node_token, wanted);
-  token.option("NAME", wanted.name, "Name of the new node").required();
+  token.option("NAME", wanted.name, "Name of the new node").required().check(node_name_error);
   token.option("--ca", wanted.ca_directory,
                "Read ca.pem and ca.key from this directory (default: the directory of cluster.ca)");
   add_address_options(token, wanted.address);

@@ -19,6 +19,7 @@
 #include "env/run_task.h"
 #include "env/text_file.h"
 #include "kms/recovery/kit.h"
+#include "base/shell_word.h"
 #include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
@@ -227,7 +228,7 @@ void add_ca_to_recovery_kit(const node::Config& config, const std::string& direc
     fmt::print(stderr,
                "warning: the recovery secret may not restore the new CA yet ({}). Run `predastore "
                "secret confirm --ca {}`\n",
-               sent.error().detail, directory);
+               sent.error().detail, shell_word(directory));
 }
 
 void add_secret_commands(Command& root) {

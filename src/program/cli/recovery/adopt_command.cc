@@ -14,6 +14,7 @@
 #include "drives/drive_edit.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/recovery/found_keys.h"
+#include "base/shell_word.h"
 #include "procedures/start/start_checks.h"
 
 namespace predastore::cli {
@@ -35,7 +36,7 @@ int node_adopt(const procedures::AdoptionOptions& options) {
     return fail(kExitFailed, done.error().detail + ". Correct this, and repeat the command");
   fmt::print("adopted the drives; the configuration is {}\n", file);
   for (const std::string& step : adoption->next_steps) fmt::print("next: {}\n", printable(step));
-  fmt::print("next: check the metadata and the keys with `predastore recover --config {}`\n", file);
+  fmt::print("next: check the metadata and the keys with `predastore recover --config {}`\n", shell_word(file));
   PREDA_CHECK_EXIT(kExitFailed, start_node(file, false));
   return kExitOk;
 }
@@ -66,7 +67,7 @@ Result<void> restore_authority(const procedures::AdoptionOptions& options) {
   fmt::print(
       "restored the CA in {0}, with the new operator {1}\n"
       "next: export PREDASTORE_OPERATOR={0}/operator.pem\n",
-      options.ca_directory, name);
+      shell_word(options.ca_directory), name);
   return {};
 }
 

@@ -22,6 +22,7 @@
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/recorded_members.h"
 #include "kv/kv.h"
+#include "base/shell_word.h"
 #include "procedures/recovery/replica_steps.h"
 
 namespace predastore::cli {
@@ -54,7 +55,7 @@ Result<void> check_data_access(const std::string& directory) {
   return make_error(ErrorCode::Io,
                     fmt::format("user {0} cannot write to {2}. If it is a new disk, run `chown "
                                 "{0}:{1} {2}`, and repeat the command",
-                                ::getuid(), ::getgid(), directory));
+                                ::getuid(), ::getgid(), shell_word(directory)));
 }
 
 class DriveRestoreCommand {

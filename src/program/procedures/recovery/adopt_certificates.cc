@@ -14,6 +14,7 @@
 #include "procedures/keys/derived_identity.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/adopt_files.h"
+#include "base/shell_word.h"
 #include "procedures/recovery/found_keys.h"
 
 namespace predastore::procedures {
@@ -295,8 +296,8 @@ class CertificatePlanner {
   }
 
   std::string issue_command(const node::NodeEntry& entry) const {
-    return fmt::format("predastore cert issue --ca {} --node-id {:016x} --host {} --out {}", home(),
-                       entry.id.value(), host_of(entry), entry.name);
+    return fmt::format("predastore cert issue --ca {} --node-id {:016x} --host {} --out {}", shell_word(home()),
+                       entry.id.value(), host_of(entry), shell_word(entry.name));
   }
   static std::string host_of(const node::NodeEntry& entry) {
     const auto address = parse_host_port(entry.cluster_address);
