@@ -35,6 +35,7 @@
 #include "procedures/start/first_node.h"
 #include "procedures/start/newer_files.h"
 #include "procedures/start/start_checks.h"
+#include "base/shell_word.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -82,6 +83,7 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
     PREDA_CHECK(host_files().remove(
         std::filesystem::path{config.path}.replace_filename(procedures::kUpdateMark)));
   }
+  PREDA_CHECK(wait_for_previous_server(survey, config));
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = procedures::find_read_only_reason(survey, config);
   return config;
@@ -257,6 +259,23 @@ void add_config_commands(Command& root) {
       "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
       "Also verifies that keys match their certificates.");
   config.footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
+}
+
+Result<void> wait_for_previous_server(procedures::DriveSurvey& survey, const node::Config& config) {
+  constexpr int kLockPollMs = 50;
+  constexpr int kNoticeAfterMs = 500;
+  constexpr int kExitWaitMs = 10'000;
+  for (int waited_ms = 0;; waited_ms += kLockPollMs) {
+    const Result<void> unused = procedures::check_not_running(survey, config);
+    if (unused) return {};
+    if (waited_ms == kNoticeAfterMs)
+      telemetry::log_warn("delayed the start, because the node is already running", {{"node", config.node_name}});
+    if (waited_ms >= kExitWaitMs)
+      return make_error(ErrorCode::Conflict,
+          fmt::format("node {} is already running; see `predastore status --config {}`\n{}",
+                      config.node_name, shell_word(config.path), unused.error().detail));
+    ::poll(nullptr, 0, kLockPollMs);
+  }
 }
 
 int serve(node::Config config, const std::string& log_file) {

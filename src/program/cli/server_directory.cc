@@ -199,6 +199,7 @@ Result<node::Config> prepare_node(ServerSettings settings) {
   }
   warn_of_kept_pools(survey, pools, *plan);
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
+  PREDA_CHECK(wait_for_previous_server(survey, config));
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = procedures::find_read_only_reason(survey, config);
   config.startup = settings.startup;

@@ -66,7 +66,10 @@ int cluster_init(procedures::FirstNode wanted, bool is_started,
       procedures::entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
   PREDA_CHECK_EXIT(kExitFailed, procedures::check_no_orphaned_drive(wanted.directory));
+  // The drives of an existing node are not empty. make_first_node() reports that node.
+  if (!host_files().exists(config_file) || procedures::is_unfinished_first_node(host_files(), wanted.directory)) {
   PREDA_CHECK_EXIT(kExitFailed, procedures::check_pool_drives(wanted.pools, wanted.directory));
+}
   if (const Result<void> made = procedures::make_first_node(host_files(), wanted); !made) {
     const bool is_usage = made.error().code == ErrorCode::InvalidArgument;
     return fail(is_usage ? kExitUsage : kExitFailed, made.error().detail);

@@ -6,6 +6,10 @@
 
 #include "cli/server/server_settings.h"
 
+namespace predastore::procedures {
+class DriveSurvey;
+}
+
 namespace predastore::cli {
 
 // The log goes to `log_file`, or to standard error if that is empty.
@@ -15,5 +19,8 @@ int serve(node::Config config, const std::string& log_file);
 
 // Parses the arguments after `predastore server`, without regard to the environment.
 std::optional<ServerFlags> parse_server_flags(std::vector<std::string> arguments);
+
+// Conflict if the node is already running. Waits briefly, because that server may be exiting.
+Result<void> wait_for_previous_server(procedures::DriveSurvey& survey, const node::Config& config);
 
 }  // namespace predastore::cli

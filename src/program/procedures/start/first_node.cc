@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "env/directory_lock.h"
+#include "base/shell_word.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::procedures {
@@ -27,10 +28,7 @@ Result<void> prepare(ConfigFiles& disk, const std::string& directory,
   }
   if (disk.exists(directory + "/predastore.toml"))
     return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{0} is not empty: it has files of an existing node. Unless that "
-                                  "node is running, start it with `predastore server --config "
-                                  "{0}/predastore.toml`",
-                                  directory));
+                      fmt::format("a cluster already exists: {0} has files of an existing node. Nothing was changed. Check it with `predastore status --dir {0}`", shell_word(directory)));
   PREDA_TRY(const std::string other, find_unexpected_entry(disk, directory, expected));
   if (!other.empty())
     return make_error(
