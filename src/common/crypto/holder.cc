@@ -1,9 +1,11 @@
 #include "crypto/holder.h"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <openssl/x509v3.h>
 
 #include <ctime>
+#include <array>
 #include <optional>
 
 #include "base/text.h"
@@ -103,6 +105,30 @@ Result<Holder> holder_of(std::string_view cert_pem) {
 Result<Holder> holder_of_der(ByteSpan certificate) {
   PREDA_TRY(const CertPtr read, read_der_certificate(certificate));
   return describe(read.get());
+}
+
+Result<ServerNames> server_names_of(std::string_view cert_pem, const std::string& host) {
+  PREDA_TRY(const CertPtr certificate, read_certificate(cert_pem));
+  const NamesPtr names{static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr))};
+  ServerNames found;
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
+    const ASN1_STRING* value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
+    const auto* bytes = reinterpret_cast<const char*>(ASN1_STRING_get0_data(value));
+    const auto size = static_cast<std::size_t>(ASN1_STRING_length(value));
+    std::array<char, INET6_ADDRSTRLEN> address{};
+    if (name->type == GEN_DNS) {
+      found.names.emplace_back(bytes, size);
+    } else if (size == sizeof(in_addr) || size == sizeof(in6_addr)) {
+      ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, address.data(), INET6_ADDRSTRLEN);
+      found.names.emplace_back(address.data());
+    }
+  }
+  found.covers_host = X509_check_ip_asc(certificate.get(), host.c_str(), 0) == 1 ||
+      X509_check_host(certificate.get(), host.c_str(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+  return found;
 }
 
 bool is_holder_name(std::string_view name) {

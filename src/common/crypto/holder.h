@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 #include <string_view>
 
 #include "base/buffer.h"
@@ -38,6 +39,13 @@ struct Holder {
 // proved before, by TLS. InvalidArgument: it is no certificate.
 Result<Holder> holder_of(std::string_view cert_pem);
 Result<Holder> holder_of_der(ByteSpan certificate);
+
+struct ServerNames {
+  std::vector<std::string> names;  // the DNS names and IP addresses among the alternative names
+  bool covers_host = false;
+};
+// For a certificate of any CA. InvalidArgument if it cannot be parsed.
+Result<ServerNames> server_names_of(std::string_view cert_pem, const std::string& host);
 
 // Letters, digits and . _ @ - up to 64 of them: goes into certificates, logs and file names.
 bool is_holder_name(std::string_view name);

@@ -36,6 +36,12 @@
 #include "procedures/start/newer_files.h"
 #include "procedures/start/start_checks.h"
 #include "base/shell_word.h"
+#include "base/host_port.h"
+#include "base/parse.h"
+#include "cli/cluster/cluster_lookup.h"
+#include "cli/terminal.h"
+#include "crypto/holder.h"
+#include "base/text.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -145,9 +151,9 @@ void warn_of_shared_disks(const node::Config& config) {
 }
 
 int print_check_as_json(const std::vector<std::string>& errors,
-                        const std::vector<std::string>& warnings) {
+                        const std::vector<std::string>& warnings, const std::vector<std::string>& certificate_names) {
   print_json_result({{"errors", boost::json::value_from(errors)},
-                     {"warnings", boost::json::value_from(warnings)}});
+                     {"warnings", boost::json::value_from(warnings)}, {"certificate_names", boost::json::value_from(certificate_names)}});
   return errors.empty() ? kExitOk : kExitConfig;
 }
 
@@ -173,8 +179,27 @@ void print_urls(const node::Config& config) {
   std::fflush(stdout);
 }
 
-// Root can read files that the service cannot. These are only warnings, because a unit may have
-// another user or further groups. The process keeps the service's groups.
+// Whether the operator has given the systemd service another user or further groups.
+bool has_custom_service_user() {
+  const std::string unit = "/etc/systemd/system/predastore.service";
+  std::vector<std::string> files{unit};
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry{unit + ".d", error}, last; !error && entry != last; entry.increment(error))
+    files.push_back(entry->path().string());
+  for (const std::string& file : files) {
+    const auto text = node::load_text(file);
+    if (!text) continue;
+    for (std::string_view rest = *text; !rest.empty();) {
+      std::string_view value = take_until(rest, '\n');
+      const std::string_view key = trim_blanks(take_until(value, '='));
+      if ((key == "User" || key == "Group" || key == "SupplementaryGroups") && trim_blanks(value) != "predastore")
+        return true;
+    }
+  }
+  return false;
+}
+
+// Root can read files that the service cannot. The process keeps the service's groups.
 std::vector<std::string> check_access_of_service(const node::Config& config) {
   std::error_code error;
   if (::geteuid() != 0 ||
@@ -186,21 +211,21 @@ std::vector<std::string> check_access_of_service(const node::Config& config) {
   const gid_t group = entry->pw_gid;
   if (::initgroups("predastore", group) != 0 || ::setegid(group) != 0 || ::seteuid(user) != 0)
     return {};
-  std::vector<std::string> warnings;
+  std::vector<std::string> denied;
   for (const std::string& file :
        {config.path, config.ca_file, config.certificate_file, config.key_file,
         config.s3_tls_certificate_file, config.s3_tls_key_file, config.audit.webhook_token_file,
         config.vault.token_file, config.console.oidc_client_secret_file,
         node::keyring_path_of(config)}) {
     if (::faccessat(AT_FDCWD, file.c_str(), R_OK, AT_EACCESS) == 0 || errno != EACCES) continue;
-    warnings.push_back(
+    denied.push_back(
         fmt::format("the service's user predastore cannot read {}. Give it access to the file and "
                     "its directories before you restart the node",
                     file));
   }
   const bool is_root_again = ::seteuid(0) == 0;
   PREDA_ASSERT(is_root_again);
-  return warnings;
+  return denied;
 }
 
 // Only the operator knows which names the clients use.
@@ -217,7 +242,29 @@ void print_https_names(const node::Config& config) {
   }
 }
 
-int config_check(const std::string& config_file, bool is_json) {
+std::string advertised_s3_host(const node::Config& config) {
+  const auto own = std::ranges::find(config.nodes, config.node_id, &node::NodeEntry::id);
+  return std::string{host_part(own == config.nodes.end() ? config.s3_address : own->s3_address)};
+}
+
+Result<crypto::ServerNames> load_https_names(const node::Config& config) {
+  if (config.s3_tls_certificate_file.empty()) return make_error(ErrorCode::NotFound, "HTTPS is off");
+  PREDA_TRY(const std::string pem, node::load_text(config.s3_tls_certificate_file));
+  PREDA_TRY(crypto::ServerNames found, crypto::server_names_of(pem, advertised_s3_host(config)));
+  for (std::string& name : found.names) name = printable(name);
+  return found;
+}
+
+// A missing address is not a warning, because clients may use only a DNS name.
+void print_https_names(const node::Config& config, const crypto::ServerNames& https) {
+  fmt::print("names in the HTTPS certificate: {}{}\n", fmt::join(https.names, ", "), https.names.empty() ? "none" : "");
+  if (!https.covers_host)
+    fmt::print("note: clients that connect to this node as {} will reject the certificate\n", advertised_s3_host(config));
+}
+
+int config_check(const std::string& named_file, const std::string& directory, bool is_json) {
+  PREDA_TRY_EXIT(kExitNotFound, const auto location, locate_cluster(named_file, directory, LookupOrder::node_first));
+  const std::string& config_file = location.config_file;
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config && !is_json) {
@@ -229,15 +276,17 @@ int config_check(const std::string& config_file, bool is_json) {
   if (!check.config) {
     std::istringstream report{check.report(config_file)};
     for (std::string line; std::getline(report, line);) errors.push_back(line);
-    return print_check_as_json(errors, {});
+    return print_check_as_json(errors, {}, {});
   }
   errors = node::check_surroundings(*check.config);
   std::vector<std::string> warnings = node::exposed_secrets(*check.config);
   for (const std::string& shared : node::shared_file_systems(*check.config))
     warnings.push_back(shared);
   for (const std::string& denied : check_access_of_service(*check.config))
-    warnings.push_back(denied);
-  if (is_json) return print_check_as_json(errors, warnings);
+    (has_custom_service_user() ? warnings : errors).push_back(denied);
+  const auto https = load_https_names(*check.config);
+  if (is_json) return print_check_as_json(errors, warnings, https ? https->names : std::vector<std::string>{});
+  if (https) print_https_names(*check.config, *https);
   for (const std::string& error : errors) fmt::print(stderr, "{}: error: {}\n", config_file, error);
   for (const std::string& warning : warnings)
     fmt::print(stderr, "{}: warning: {}\n", config_file, warning);
@@ -253,11 +302,14 @@ void add_config_commands(Command& root) {
   Command config = root.group("config", "Show and validate configuration files");
   add_config_show_command(config);
   Command check = config.command("check", "List all errors in a configuration file");
-  const auto& file = check.argument("FILE", "Configuration file of a node");
-  check.runs(config_check, file, check.flag("--json", "Print JSON"));
+  auto& file = check.state<std::string>();
+  check.option("FILE", file, "Configuration file of a node (default: that of the local node)").non_empty();
+  check.option("--config", file, "Same as FILE").excludes("FILE");
+  const auto& directory = check.text("--dir", "Check the node in this directory");
+  check.runs(config_check, file, directory, check.flag("--json", "Print JSON"));
   check.footer(
       "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
-      "Also verifies that keys match their certificates.");
+      "Also verifies that keys match their certificates, and lists the names for HTTPS.");
   config.footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
 }
 

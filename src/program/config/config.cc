@@ -55,6 +55,7 @@ class Checker : private ConfigReader {
     read_ring(root);
     read_nodes(root);
     check_together(root);
+    name_sections_of_unknown_keys();
     return finish();
   }
   const ConfigSchema& schema() const { return schema_; }

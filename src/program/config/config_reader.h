@@ -44,9 +44,26 @@ class ConfigReader {
       if (const auto meant = did_you_mean(key.str(), known)) {
         message += fmt::format("; did you mean \"{}\"?", *meant);
       } else {
+        unknown_keys_.push_back({std::string{key.str()}, problems_.size(), message.size()});
         message += fmt::format("; valid names: {}", fmt::join(known, ", "));
       }
       problem(key.source(), std::move(message));
+    }
+  }
+
+  // A key that is appended to a file lands in its last section. Needs the complete schema.
+  void name_sections_of_unknown_keys() {
+    for (const UnknownKey& unknown : unknown_keys_) {
+      std::vector<std::string> sections;
+      for (const auto& entry : schema_) {
+        const std::size_t dot = entry.first.find('.');
+        if (dot > 0 && entry.first.substr(dot + 1) == unknown.name)
+          sections.push_back(entry.first.substr(0, dot));
+      }
+      if (sections.empty()) continue;
+      std::string& message = problems_[unknown.problem_index].message;
+      message.resize(unknown.hint_offset);
+      message += fmt::format("; it belongs in [{}]", fmt::join(sections, "] or ["));
     }
   }
 
@@ -149,6 +166,12 @@ class ConfigReader {
   std::filesystem::path directory_;
   ConfigSchema schema_;
   std::vector<ConfigProblem> problems_;
+  struct UnknownKey {
+    std::string name;
+    std::size_t problem_index;
+    std::size_t hint_offset;  // in the problem's message
+  };
+  std::vector<UnknownKey> unknown_keys_;
 };
 
 }  // namespace predastore::node
