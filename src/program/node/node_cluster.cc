@@ -175,7 +175,7 @@ meta::Bootstrap Node::bootstrap() const {
 
 void Node::open_control_plane() {
   parts_->registry = std::make_unique<cluster::Registry>(
-      env_, local_node(config()), *parts_->addresses, *parts_->meta, options_.refuse_peers,
+      env_, local_node(config()), *parts_->addresses, *parts_->meta, *parts_->meta, options_.refuse_peers,
       [this] { return parts_->server.was_reached(); });
   parts_->registry->when_removed([this] {
     telemetry::log_error(

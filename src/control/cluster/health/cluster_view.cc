@@ -136,7 +136,7 @@ void note_joining_nodes(const meta::Topology& topology, ClusterReport& report) {
 }
 
 // The log and this node must both find no agreement: each alone lags briefly after a start.
-void note_time_agreement(const TimeAgreement& agreement, ClusterReport& report) {
+void note_time_agreement(const TimeAgreement& agreement, const Registry& registry, ClusterReport& report) {
   const meta::ClusterState& state = *report.state;
   if (state.feature_level < feature::kSafeTime || state.is_time_agreed) return;
   std::vector<NodeId> voters;
@@ -144,7 +144,8 @@ void note_time_agreement(const TimeAgreement& agreement, ClusterReport& report) 
     if (node.is_voter) voters.push_back(node.id);
   }
   report.distrusted_clock_step = agreement.distrusted_step();
-  report.lacks_time_agreement = report.nodes.size() > 1 && !agreement.majority_time(voters);
+  const auto machines = std::ranges::count_if(report.nodes, [&registry](const NodeReport& node) { return !registry.has_unused_token(node.id); });
+  report.lacks_time_agreement = machines > 1 && !agreement.majority_time(voters);
 }
 
 UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::ClusterState& state,
@@ -283,7 +284,7 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
           fmt::format("node {} still creates buckets with {}", node_.local.node_name, *scheme));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
-    note_time_agreement(node_.agreement, report);
+    note_time_agreement(node_.agreement, node_.registry, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
     // An automatic scheme starts as 1+0, until the node has read the ring.

@@ -6,6 +6,7 @@
 
 #include "cluster/addresses/address_book.h"
 #include "telemetry/log.h"
+#include "cluster/identity/join_record.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::cluster {
@@ -25,7 +26,7 @@ void add_named_nodes(const RingRecord& ring, std::map<NodeId, std::set<Pool>>& n
 }  // namespace
 
 Registry::Registry(Environment env, const LocalNode& local, AddressBook& addresses,
-                   meta::TopologyService& topology, Refuse refuse,
+                   meta::TopologyService& topology, meta::SettingsService& settings, Refuse refuse,
                    std::function<bool()> was_reached)
     : PeriodicTask(env.clock,
                    {.name = "node-registry", .interval = kLookInterval, .runs_at_start = true}),
@@ -33,6 +34,7 @@ Registry::Registry(Environment env, const LocalNode& local, AddressBook& address
       self_(local.node_id),
       addresses_(addresses),
       topology_(topology),
+      settings_(settings),
       refuse_(std::move(refuse)),
       was_reached_(std::move(was_reached)),
       began_at_(env.clock.now()) {
@@ -86,7 +88,23 @@ Task<Result<void>> Registry::run_once() {
   was_read_ = true;
   co_await tell_own_address();
   co_await look_at_rings(&*topology);
+  co_await find_unused_tokens();
   co_return Result<void>{};
+}
+
+// A node whose token cannot be read counts as joined.
+Task<void> Registry::find_unused_tokens() {
+  const Instant deadline = env_.clock.now() + kLookTimeout;
+  std::set<NodeId> unused;
+  for (const NodeRecord& node : nodes_) {  // only this task changes them
+    if (is_stopping() || node.node == self_ || node.is_voter || may_hold_data(node.node) || joined_spares_.contains(node.node))
+      continue;
+    const std::string id = meta::settings::id_of(node.node);
+    const auto token = co_await kJoinRecord.get(settings_, deadline, id);
+    if (!token) continue;
+    (*token && (*token)->machine.empty() ? unused : joined_spares_).insert(node.node);
+  }
+  unused_tokens_ = std::move(unused);
 }
 
 std::optional<NodeRecord> Registry::outdated_record() const {

@@ -9,6 +9,7 @@
 #include "cluster/local_node.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
+#include "meta/settings_service.h"
 #include "meta/topology_service.h"
 
 namespace predastore::cluster {
@@ -24,7 +25,7 @@ class Registry final : public PeriodicTask {
 
   // All outlive this. `refuse` may be empty. `was_reached`: another node has called this one.
   Registry(Environment env, const LocalNode& local, AddressBook& addresses,
-           meta::TopologyService& topology, Refuse refuse, std::function<bool()> was_reached);
+           meta::TopologyService& topology, meta::SettingsService& settings, Refuse refuse, std::function<bool()> was_reached);
 
   // Called once, when this node has been removed from the cluster. Before run().
   void when_removed(std::function<void()> removed) { removed_ = std::move(removed); }
@@ -38,6 +39,8 @@ class Registry final : public PeriodicTask {
   // False for a node that no ring names, of those that are kept: it has not joined yet, or is a
   // spare one.
   bool may_hold_data(NodeId node) const { return !named_ || named_->contains(node); }
+  // True for a node that has a join token, but no machine yet.
+  bool has_unused_token(NodeId node) const { return unused_tokens_.contains(node); }
   // The pools in which those rings give the node a place. None while a ring is unknown.
   std::optional<std::set<Pool>> pools_of(NodeId node) const;
 
@@ -50,6 +53,7 @@ class Registry final : public PeriodicTask {
  private:
   Task<Result<void>> run_once() override;
   Task<void> tell_own_address();
+  Task<void> find_unused_tokens();
   // `topology` is the caller's, which waits for this.
   Task<void> look_at_rings(const meta::Topology* topology);
 
@@ -57,6 +61,7 @@ class Registry final : public PeriodicTask {
   NodeId self_;
   AddressBook& addresses_;
   meta::TopologyService& topology_;
+  meta::SettingsService& settings_;
   Refuse refuse_;
   std::function<bool()> was_reached_;
   std::function<void()> removed_;
@@ -67,6 +72,8 @@ class Registry final : public PeriodicTask {
   std::string confirmed_from_;
   std::vector<NodeRecord> nodes_;
   std::set<NodeId> draining_;
+  std::set<NodeId> unused_tokens_;
+  std::set<NodeId> joined_spares_;  // their tokens need no further query
   std::map<RingEpoch, RingRecord> rings_;  // that are kept; a ring of an epoch never changes
   // By any of them; none as long as one is not known.
   std::optional<std::map<NodeId, std::set<Pool>>> named_;

@@ -5,6 +5,7 @@
 
 #include "cluster/identity/waiting_identities.h"
 #include "meta/settings.h"
+#include "repair/jobs/ring_change.h"
 #include "repair/maintenance/adopter.h"
 
 namespace predastore::cluster {
@@ -32,6 +33,22 @@ Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string
         ErrorCode::Conflict,
         "node " + found->name + " was not removed: start it unchanged to use its drives");
   co_return co_await repair::kReturnedNode.put(meta, removed, deadline, id_of(node));
+}
+
+// Order of writes: the token expires, by compare and swap so that a concurrent join either wins
+// or fails; then its node is removed, which invalidates the token's certificate.
+Task<Result<void>> retire_unused_token(meta::MetaService& meta, NodeRecord successor, Instant deadline) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(deadline));
+  const auto old = find_node(topology, successor.name);
+  if (!old || old->name != successor.name || old->node == successor.node || old->is_departed || old->is_voter || repair::names(topology.ring, old->node))
+    co_return Result<void>{};
+  const std::string id = id_of(old->node);
+  PREDA_CO_TRY(const auto stored, co_await kJoinRecord.get(meta, deadline, id));
+  if (!stored || !stored->machine.empty()) co_return Result<void>{};
+  const JoinRecord expired{stored->token, 0, {}};
+  meta::SettingChange swap{kJoinRecord.key(id), stored->encode(), expired.encode()};
+  PREDA_CO_CHECK(co_await meta.change_setting(std::move(swap), deadline));
+  co_return co_await meta.set_node_state(old->node, meta::NodeState::departed, deadline);
 }
 
 }  // namespace
@@ -68,6 +85,9 @@ Task<Result<void>> register_node(Clock& clock, meta::MetaService& meta, Registra
     WaitingIdentities identities{meta};
     PREDA_CO_CHECK(co_await identities.put(
         id, registration.token_serial, *registration.sealed_identity, clock.now() + kStepTimeout));
+  }
+  if (registration.token) {
+    PREDA_CO_CHECK(co_await retire_unused_token(meta, registration.node, clock.now() + kStepTimeout));
   }
   co_return co_await meta.put_node(registration.node, clock.now() + kStepTimeout);
 }

@@ -22,6 +22,7 @@ struct Registration {
   std::string token_serial;
   std::optional<std::string> sealed_identity;
 };
+// A registration with a token replaces a node of the same name whose token was never used.
 Task<Result<void>> register_node(Clock& clock, meta::MetaService& meta, Registration registration);
 
 struct JoinRequest {

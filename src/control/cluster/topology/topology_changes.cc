@@ -208,6 +208,12 @@ Task<Result<TopologyChanges::Look>> TopologyChanges::look(repair::ShapeWish wish
   if (wish.is_dead && node != now.facts.nodes.end() && !node->is_up) {
     PREDA_CO_TRY(node->is_up, co_await answers_after_all(wish.node));
   }
+  const auto seen = std::ranges::find(report.nodes, wish.node, &NodeReport::id);
+  if (wish.verb == ShapeVerb::remove && seen != report.nodes.end() && !seen->is_up && !seen->may_hold_data) {
+    const std::string id = meta::settings::id_of(wish.node);
+    PREDA_CO_TRY(const auto token, co_await kJoinRecord.get(meta_, deadline(), id));
+    now.facts.has_never_joined = token && token->machine.empty();
+  }
   PREDA_CO_TRY(now.facts.buckets, co_await meta_.list_buckets(deadline()));
   const bool needs_place = wish.verb == ShapeVerb::activate || wish.verb == ShapeVerb::replace;
   if (needs_place && !repair::names(topology.ring, wish.node)) {
@@ -272,7 +278,7 @@ Task<Result<void>> TopologyChanges::weigh(const TopologyRequest* order, const Lo
     // A running node copies its own shards, and cannot be removed before it is empty.
     plan->notes.push_back("keep all nodes running: " + now->suspect_drives);
   }
-  if (wish.verb == ShapeVerb::remove && !wish.is_dead) {
+  if (wish.verb == ShapeVerb::remove && !wish.is_dead && !now->facts.has_never_joined) {
     PREDA_CO_CHECK(co_await repair::check_node_is_empty(env_.clock, meta_, wish.node));
     if (check_journal_) co_await weigh_journal(order, plan);
   }

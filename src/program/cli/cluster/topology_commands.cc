@@ -119,7 +119,7 @@ void add_node_changes(Command& node) {
   };
   ClusterCommand drain = add("drain", "Move all data off a node and stop placing data on it");
   ClusterCommand activate = add("activate", "Cancel a drain and return the node to the ring");
-  ClusterCommand remove = add("rm", "Remove a drained or failed node permanently");
+  ClusterCommand remove = add("rm", "Remove a node that is drained, has failed or never joined");
   add_dead_flags(remove, "Confirm that the node has failed permanently");
   ClusterCommand replace =
       add("replace", "Assign a node's ring slot to another node, and drain the old node");

@@ -34,6 +34,8 @@
 #include "procedures/pool_options.h"
 #include "procedures/recovery/adopt_drives.h"
 #include "base/shell_word.h"
+#include "cli/terminal.h"
+#include "node/listen_address.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -54,6 +56,7 @@ struct NodeJoinOptions {
   bool is_started = true;
   std::string drives_of;  // configuration of a removed node whose drives it takes, or empty
   std::vector<std::string> pools;
+  bool is_confirmed = false;
 };
 
 namespace fs = std::filesystem;
@@ -130,6 +133,8 @@ Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTok
                                          const api::NodeList& answer, const api::Cluster& cluster) {
   procedures::JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
+  // The cluster either replaces a node of this name, or rejects the token.
+  std::erase_if(token.peers, [&options](const node::NodeEntry& peer) { return peer.name == options.name && !peer.has_meta; });
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
   PREDA_TRY(auto authority, procedures::load_authority(authority_of(like, options.ca_directory)));
@@ -173,7 +178,28 @@ Result<void> add_identity(const node::Config& like, const procedures::JoinToken&
   return {};
 }
 
+bool holds_earlier_token(const std::string& file, const procedures::JoinToken& token) {
+  std::error_code error;
+  if (!fs::is_regular_file(fs::symlink_status(file, error))) return false;
+  const auto text = node::load_text(file);
+  if (!text) return false;
+  const auto earlier = procedures::decode_join_token(*text);
+  return earlier && earlier->cluster == token.cluster && earlier->node.name == token.node.name;
+}
+
 // ---- on the new machine
+
+// The address may be assigned later, so a script continues.
+Result<void> confirm_token_address(const node::NodeEntry& entry, bool is_confirmed) {
+  Result<void> checked = node::check_advertised_address(entry.cluster_address);
+  if (checked || checked.error().code != ErrorCode::Unavailable) return checked;
+  fmt::print(stderr,
+             "warning: cannot listen on {} yet: {}. The token of node {} may be for another machine. A join uses up the token, and the node will wait for the address. To undo a join, run `predastore node rm {} --dead` on the cluster\n",
+             entry.cluster_address, checked.error().detail, entry.name, shell_word(entry.name));
+  std::clearerr(stdin);  // the token may have been pasted
+  if (is_confirmed || offer_to_cancel()) return {};
+  return make_error(ErrorCode::Conflict, "the join was cancelled. Use this machine's token, or confirm with --yes");
+}
 
 Result<std::string> read_token(const NodeJoinOptions& options) {
   const std::string& file = options.token_file;
@@ -306,12 +332,12 @@ Result<void> check_cluster_has_pools(const std::string& config_file,
 class HostJoinSite final : public procedures::JoinSite {
  public:
   HostJoinSite(const procedures::JoinPlan& plan, const std::optional<OldDrives>& old,
-               const procedures::PoolOptions& pools)
-      : token_(plan.token), directory_(plan.directory), old_(old), pools_(pools) {}
+               const procedures::PoolOptions& pools, bool is_confirmed)
+      : token_(plan.token), directory_(plan.directory), old_(old), pools_(pools), is_confirmed_(is_confirmed) {}
 
   Result<void> check() override {
     PREDA_CHECK(procedures::check_pool_drives(pools_, directory_));
-    return check_new_node_address(token_.node.cluster_address, directory_);
+    return confirm_token_address(token_.node, is_confirmed_);
   }
 
   Result<void> prepare(const std::string& config_file) override {
@@ -349,11 +375,12 @@ class HostJoinSite final : public procedures::JoinSite {
   const std::string& directory_;
   const std::optional<OldDrives>& old_;
   const procedures::PoolOptions& pools_;
+  bool is_confirmed_;
   api::JoinedNode joined_{};
 };
 
 Result<void> join(const procedures::JoinToken& token, const std::string& directory,
-                  const std::optional<OldDrives>& old, const procedures::PoolOptions& pools) {
+                  const std::optional<OldDrives>& old, const procedures::PoolOptions& pools, bool is_confirmed) {
   if (!old) {
     PREDA_CHECK(procedures::check_no_orphaned_drive(directory));
   }
@@ -361,7 +388,7 @@ Result<void> join(const procedures::JoinToken& token, const std::string& directo
       .token = token, .directory = directory, .machine = random_hex(kMachineBytes)};
   if (directory == procedures::kInstalledDirectory) plan.data_dir = procedures::kInstalledData;
   plan.drives = old ? old->drives : pools.sections(plan.data_dir);
-  HostJoinSite site{plan, old, pools};
+  HostJoinSite site{plan, old, pools, is_confirmed};
   return procedures::join_cluster(host_files(), site, plan);
 }
 
@@ -413,7 +440,9 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
                  make_token(like, options, answer.body, settings.body));
   PREDA_TRY_EXIT(kExitUsage, const auto line, procedures::encode_join_token(token));
   // Before the node is registered: a token that could not be written would leave a name in use.
-  if (!options.out.empty()) {
+  // An earlier token stays in its file until the cluster has replaced it.
+  const bool creates_file = !options.out.empty() && !holds_earlier_token(options.out, token);
+  if (creates_file) {
     PREDA_CHECK_EXIT(kExitFailed, host_files().create(options.out, line + "\n", kPrivateFile));
   }
   api::PutNode body;
@@ -424,10 +453,19 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   }
   const int registered = register_node(cluster, token.node, std::move(body));
   if (registered != kExitOk) {
-    if (!options.out.empty()) ::unlink(options.out.c_str());
+    if (creates_file) ::unlink(options.out.c_str());
     return registered;
   }
-  if (options.out.empty()) fmt::print("{}\n", line);
+  for (const api::RegisteredNode& listed : answer.body.nodes) {
+    if (listed.name == options.name && listed.state != "departed")
+      fmt::print(stderr, "revoked the unused token of node {} at {}\n", listed.name, listed.cluster_address);
+  }
+  if (options.out.empty()) {
+    fmt::print("{}\n", line);
+  } else if (!creates_file) {
+    PREDA_CHECK_EXIT(kExitFailed, host_files().remove(options.out));
+    PREDA_CHECK_EXIT(kExitFailed, host_files().create(options.out, line + "\n", kPrivateFile));
+  }
   fmt::print(stderr,
              "node {} (id {:016x}) is registered; its token is valid for one join until {} UTC\n"
              "The token grants this node's identity: treat it as a password.\n"
@@ -446,15 +484,13 @@ int node_join(const NodeJoinOptions& options) {
   PREDA_TRY_EXIT(kExitFailed, const auto token, procedures::decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (wall_now_ms() >= token.expires_ms)
-    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node rm "
-                                         "{} --dead` and create a new token",
-                                         time_text(token.expires_ms), token.node.name));
+    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Repeat `predastore node token {}` to create a new token", time_text(token.expires_ms), shell_word(token.node.name)));
   std::error_code error;
   std::string directory = fs::absolute(options.directory, error).lexically_normal().string();
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
   const auto old = old_drives(options.drives_of, token);
   if (!old) return fail(exit_code_for(old.error().code), old.error().detail);
-  const auto joined = join(token, directory, *old, pools);
+  const auto joined = join(token, directory, *old, pools, options.is_confirmed);
   if (!joined) return fail(exit_code_for(joined.error().code), joined.error().detail);
   const int exit_code = start_joined_node(token, directory, options.is_started);
   std::fflush(stdout);
@@ -494,6 +530,7 @@ void add_joining_commands(Command& node) {
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
   add_start_option(joining, options.is_started);
+  joining.flag("--yes", options.is_confirmed, "Confirm a join although this machine does not have the token's address yet");
   add_pool_option(joining, options.pools);
   joining
       .option("--drives-of", options.drives_of,

@@ -32,6 +32,7 @@ struct ShapeFacts {
   std::vector<RingRecord> old_rings;  // of `default` that are kept, the youngest first
   DriveCounts drives;
   bool is_balancing = false;
+  bool has_never_joined = false;  // the node to remove has not used its token, and has no data
 };
 
 enum class ShapeVerb : std::uint8_t { drain, activate, replace, remove, apply };
