@@ -42,6 +42,14 @@ Result<void> Mutes::add(const api::MuteRequest& request, const api::Status& stat
     return make_error(ErrorCode::InvalidArgument, "a mute lasts from 1 second to 365 days");
   std::vector<api::Problem> problems = status.problems;
   problems.insert(problems.end(), status.muted.begin(), status.muted.end());
+  // Planned work is announced while the node is still up.
+  for (const api::NodeStatus& node : status.nodes) {
+    if (request.code != "node_down" || request.resource != node.name) continue;
+    api::Problem& planned = problems.emplace_back();
+    planned.code = request.code;
+    planned.severity = "error";
+    planned.resource = node.name;
+  }
   // Planned work is muted before the node stops.
   for (const api::NodeStatus& node : status.nodes) {
     if (request.code == "node_down" && request.resource == node.name)

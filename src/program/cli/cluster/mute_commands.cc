@@ -44,7 +44,7 @@ Request& send_mute_request(ClusterCommand& command, api::Endpoint<Request, api::
 
 void add_mute_commands(Command& health, const std::string& config_file,
                        const std::string& directory) {
-  ClusterCommand mute{health, "mute", "Mute a current problem for a time"};
+  ClusterCommand mute{health, "mute", "Mute a current problem, or a planned node_down, for a time"};
   api::MuteRequest& request = send_mute_request(mute, api::kMuteCheck, config_file, directory);
   mute.parsed("--for", request.seconds, parse_mute_seconds, "Mute for this long, such as 2h or 7d")
       .required();
