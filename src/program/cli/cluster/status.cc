@@ -334,6 +334,23 @@ int run_status(const ClusterChoice& cluster, const std::optional<std::string>& w
   }
 }
 
+// Ends the first line. A single node has no node failures to count.
+std::string tolerance_text(const api::Status& all) {
+  constexpr std::string_view kNoNode = "; no node";
+  const bool is_single = all.nodes.size() == 1;
+  std::string out;
+  if (all.readable && is_single)
+    out = fmt::format(" ({})", all.rs);
+  else if (all.readable)
+    out = fmt::format(" ({}, can lose {} more{})", all.rs, all.failures_left.value_or(0),
+                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
+  std::string parts = all.may_fail;
+  if (parts.empty()) return out;
+  if (const std::size_t at = parts.find(kNoNode); is_single && at != std::string::npos && parts.find("; no node yet") != at)
+    parts.erase(at, kNoNode.size());
+  return fmt::format("{}\n{} {}", out, is_single && parts.starts_with("any ") ? "survives the loss of" : "may fail", parts);
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -355,10 +372,7 @@ std::string status_text(const std::string& text) {
                                : readability_text(all);
   std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
                                 all.nodes_up, all.nodes.size(), data);
-  if (all.readable)
-    out += fmt::format(" ({}, can lose {} more{})", all.rs, all.failures_left.value_or(0),
-                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
-  if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
+  out += tolerance_text(all);
   out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
   if (!is_silent && !all.readable && all.ring_epoch == 0)
     out += "data     unknown until the metadata has a quorum\n";
