@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <openssl/x509v3.h>
 
-#include <ctime>
 #include <array>
+#include <ctime>
 #include <optional>
 
 #include "base/text.h"
@@ -122,12 +122,14 @@ Result<ServerNames> server_names_of(std::string_view cert_pem, const std::string
     if (name->type == GEN_DNS) {
       found.names.emplace_back(bytes, size);
     } else if (size == sizeof(in_addr) || size == sizeof(in6_addr)) {
-      ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, address.data(), INET6_ADDRSTRLEN);
+      ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, address.data(),
+                  INET6_ADDRSTRLEN);
       found.names.emplace_back(address.data());
     }
   }
   found.covers_host = X509_check_ip_asc(certificate.get(), host.c_str(), 0) == 1 ||
-      X509_check_host(certificate.get(), host.c_str(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
+                      X509_check_host(certificate.get(), host.c_str(), host.size(),
+                                      X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
   return found;
 }
 

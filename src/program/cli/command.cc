@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
 #include <boost/json.hpp>
 #include <cctype>
 #include <list>
 #include <map>
 #include <sstream>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
@@ -24,8 +26,10 @@ struct Command::Node {
   std::vector<std::function<Result<void>()>> steps{};
   std::function<int()> action{};
   std::optional<std::vector<std::string>> verbatim_words{};  // from "--" on, if it takes them
+  std::string former_group{};
 
   std::vector<std::string> without_verbatim_words(std::vector<std::string> words);
+  void remove_former_group(std::vector<std::string>& words) const;
   void distribute_examples();
   int run_selected() const;
 };
@@ -37,12 +41,48 @@ std::string command_path(const CLI::App& command) {
   return parent == nullptr ? command.get_name() : command_path(*parent) + " " + command.get_name();
 }
 
-// Omits the aliases of commands and options.
+// By an option's name or its last word. Any other word stands for itself, as in --ca-file FILE.
+constexpr std::array kValueNames = {
+    std::pair{"FILE", "apply certificate config keyring keys of policy settings source-ca token"},
+    std::pair{"DIR", "ca data drive"},
+    std::pair{"PATH", "out"},
+    std::pair{"SIZE", "bytes-per-second capacity limit max quota rate speed than"},
+    std::pair{"DURATION", "after changes deleted for timeout up"},
+    std::pair{"TIME", "at expires to"},
+    std::pair{"ADDRESS", "console listen"},
+    std::pair{"URL", "endpoint webhook"},
+    std::pair{"NAME", "attach env overflow restore skip with"},
+    std::pair{"COUNT", "requests-per-second"},
+    std::pair{"PREFIX", "into"},
+    std::pair{"BUCKET[/PREFIX]", "read write"},
+    std::pair{"KEY=VALUE", "context tag"},
+    std::pair{"CLASS:DAYS", "transition"},
+    std::pair{"DATA+PARITY", "rs"}};
+
+std::string value_name_of(const std::string& option) {
+  std::string word = option.substr(option.rfind('-') + 1);
+  for (const auto& [name, endings] : kValueNames) {
+    if (list_contains(endings, ' ', option) || list_contains(endings, ' ', word)) return name;
+  }
+  for (char& c : word) c = static_cast<char>(std::toupper(c));
+  return word;
+}
+
+// Omits the aliases of commands and options, and replaces CLI11's type TEXT.
 class HelpFormatter final : public CLI::Formatter {
  public:
   std::string make_subcommand(const CLI::App* command) const override {
     return fmt::format("  {:<{}}{}\n", command->get_name(), get_column_width() - 2,
                        command->get_description());
+  }
+  std::string make_option_opts(const CLI::Option* option) const override {
+    constexpr std::string_view kType = " TEXT";
+    std::string text = CLI::Formatter::make_option_opts(option);
+    if (!text.starts_with(kType)) return text;
+    text.erase(0, kType.size());
+    if (text.starts_with(":{")) return fmt::format(" {}", text.substr(1));
+    if (option->get_lnames().empty()) return text;
+    return fmt::format(" {}{}", value_name_of(option->get_lnames().front()), text);
   }
   std::string make_option_name(const CLI::Option* option, bool /*is_positional*/) const override {
     if (option->get_snames().empty() || option->get_lnames().empty()) return option->get_name();
@@ -67,9 +107,29 @@ std::string command_hint(const CLI::App& group, const std::string& word) {
   return fmt::format("\nCommands: {}", fmt::join(names, ", "));
 }
 
+// Rewords CLI11's errors about the number of values. It also lists extra words in reverse order.
+std::string plain_error_text(const CLI::App& command, const CLI::Error& error) {
+  std::string text = error.what();
+  const std::string subject = text.substr(0, text.find(": "));
+  const auto code = static_cast<CLI::ExitCodes>(error.get_exit_code());
+  const std::vector<std::string> extra = command.remaining();
+  if (code == CLI::ExitCodes::ExtrasError && !extra.empty())
+    return printable(fmt::format("{}: {}", subject, fmt::join(extra, " ")));
+  if (code != CLI::ExitCodes::ArgumentMismatch) return text;
+  if (text.find("At Most 1 ") != std::string::npos || text.find("At most 1 ") != std::string::npos)
+    return subject + " can be given only once";
+  if (!text.ends_with(" missing")) return text;
+  const std::size_t brace = text.find('{');
+  if (brace == std::string::npos) return subject + " needs a value";
+  std::string choices;
+  for (const char c : text.substr(brace + 1, text.find('}') - brace - 1))
+    choices += c == ',' ? std::string{", "} : std::string(1, c);
+  return fmt::format("{} needs one of these values: {}", subject, choices);
+}
+
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
   while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
-  std::string text = error.what();
+  std::string text = plain_error_text(*command, error);
   if (command->get_require_subcommand_min() > 0) {
     const std::vector<std::string> rest = command->remaining();
     const std::string word = rest.empty() || rest.front().starts_with('-') ? "" : rest.front();
@@ -221,6 +281,7 @@ Command Command::group(Text name, Text help) {
 void Command::footer(Text text) { node_->app->footer(std::string{text}); }
 void Command::list_under(Text title) { node_->app->group(std::string{title}); }
 void Command::released_as(Text name) { node_->app->alias(std::string{name}); }
+void Command::released_under(Text group) { node_->former_group = group; }
 void Command::ignore_flags(Text names) { node_->app->add_flag(std::string{names})->group(""); }
 void Command::set_action(std::function<int()> action) { node_->action = std::move(action); }
 const std::string& Command::name() const { return node_->app->get_name(); }
@@ -252,6 +313,14 @@ void Command::words_after_dashes(Text name, std::vector<std::string>& field, Tex
       field.insert(field.end(), words.begin() + (field.empty() ? 1 : 0), words.end());
     return {};
   });
+}
+
+void Command::Node::remove_former_group(std::vector<std::string>& words) const {
+  for (const Node& child : children) {
+    if (words.size() > 1 && !child.former_group.empty() && words[0] == child.former_group &&
+        words[1] == child.app->get_name())
+      words.erase(words.begin());
+  }
 }
 
 // CLI11 would split a word such as "[a,b]".
@@ -370,8 +439,10 @@ void CommandLine::finish() {
 }
 
 Result<void> CommandLine::parse(const std::vector<std::string>& words) {
+  std::vector<std::string> current = words;
+  root_->remove_former_group(current);
   try {
-    parse_words(*root_->app, root_->without_verbatim_words(words));
+    parse_words(*root_->app, root_->without_verbatim_words(current));
   } catch (const CLI::ParseError& error) {
     return make_error(ErrorCode::InvalidArgument, error.what());
   }
@@ -379,8 +450,10 @@ Result<void> CommandLine::parse(const std::vector<std::string>& words) {
 }
 
 int CommandLine::run(std::vector<std::string> words) {
-  if (!words.empty() && words.front() == "help") {
-    words.erase(words.begin());
+  const bool wants_help = !words.empty() && words.front() == "help";
+  if (wants_help) words.erase(words.begin());
+  root_->remove_former_group(words);
+  if (wants_help) {
     if (const auto word = first_unknown_command(*root_->app, words))
       return fail(kExitUsage, fmt::format("unknown command \"{}\". `{} help` lists the commands",
                                           *word, name()));

@@ -68,8 +68,9 @@ class Command {
   // A paragraph that starts with the line "EXAMPLES" has one example per line, indented by four
   // spaces. A subcommand without examples gets those that invoke it.
   void footer(Text text);
-  void list_under(Text title);  // in the parent's help; an empty title hides the command
-  void released_as(Text name);  // a hidden alias
+  void list_under(Text title);      // in the parent's help; an empty title hides the command
+  void released_as(Text name);      // a hidden alias
+  void released_under(Text group);  // `GROUP NAME` is a hidden alias of this top-level command
 
   // An object that lives as long as the command line, usually the request.
   template <class T>

@@ -11,13 +11,13 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/shell_word.h"
 #include "cli/server/data_location.h"
 #include "cli/server/minio_settings.h"
 #include "cli/server/variables.h"
 #include "node/listen_address.h"
 #include "procedures/ranges.h"
 #include "procedures/start/node_directory.h"
-#include "base/shell_word.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {

@@ -447,11 +447,11 @@ void add_bucket_commands(Command& root) {
   add_bucket_set(bucket);
   ClusterCommand remove{bucket, "rm", "Remove an empty bucket with its settings and open uploads"};
   remove.runs(bucket_remove, remove.argument("NAME", "Bucket name"));
-  add_bucket_rule_commands(bucket);
   add_bucket_restore_command(bucket);
   add_placement_command(bucket);
   bucket.footer(
-      "Settings apply to new objects within a second. Existing objects do not change.\n\n"
+      "Settings apply to new objects within a second. Existing objects do not change.\n"
+      "`predastore lifecycle` and `predastore replication` manage a bucket's rules.\n\n"
       "EXAMPLES\n"
       "    predastore bucket create photos\n"
       "    predastore bucket create audit --object-lock on --default-retention governance:30d\n"

@@ -17,6 +17,11 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/host_port.h"
+#include "base/parse.h"
+#include "base/shell_word.h"
+#include "base/text.h"
+#include "cli/cluster/cluster_lookup.h"
 #include "cli/commands.h"
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
@@ -24,9 +29,11 @@
 #include "cli/run/run_directory.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_commands.h"
+#include "cli/terminal.h"
 #include "config/config.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
+#include "crypto/holder.h"
 #include "crypto/host_names.h"
 #include "crypto/key_files.h"
 #include "drives/mount_points.h"
@@ -35,13 +42,6 @@
 #include "procedures/start/first_node.h"
 #include "procedures/start/newer_files.h"
 #include "procedures/start/start_checks.h"
-#include "base/shell_word.h"
-#include "base/host_port.h"
-#include "base/parse.h"
-#include "cli/cluster/cluster_lookup.h"
-#include "cli/terminal.h"
-#include "crypto/holder.h"
-#include "base/text.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -151,9 +151,11 @@ void warn_of_shared_disks(const node::Config& config) {
 }
 
 int print_check_as_json(const std::vector<std::string>& errors,
-                        const std::vector<std::string>& warnings, const std::vector<std::string>& certificate_names) {
+                        const std::vector<std::string>& warnings,
+                        const std::vector<std::string>& certificate_names) {
   print_json_result({{"errors", boost::json::value_from(errors)},
-                     {"warnings", boost::json::value_from(warnings)}, {"certificate_names", boost::json::value_from(certificate_names)}});
+                     {"warnings", boost::json::value_from(warnings)},
+                     {"certificate_names", boost::json::value_from(certificate_names)}});
   return errors.empty() ? kExitOk : kExitConfig;
 }
 
@@ -184,7 +186,8 @@ bool has_custom_service_user() {
   const std::string unit = "/etc/systemd/system/predastore.service";
   std::vector<std::string> files{unit};
   std::error_code error;
-  for (std::filesystem::directory_iterator entry{unit + ".d", error}, last; !error && entry != last; entry.increment(error))
+  for (std::filesystem::directory_iterator entry{unit + ".d", error}, last; !error && entry != last;
+       entry.increment(error))
     files.push_back(entry->path().string());
   for (const std::string& file : files) {
     const auto text = node::load_text(file);
@@ -192,7 +195,8 @@ bool has_custom_service_user() {
     for (std::string_view rest = *text; !rest.empty();) {
       std::string_view value = take_until(rest, '\n');
       const std::string_view key = trim_blanks(take_until(value, '='));
-      if ((key == "User" || key == "Group" || key == "SupplementaryGroups") && trim_blanks(value) != "predastore")
+      if ((key == "User" || key == "Group" || key == "SupplementaryGroups") &&
+          trim_blanks(value) != "predastore")
         return true;
     }
   }
@@ -248,7 +252,8 @@ std::string advertised_s3_host(const node::Config& config) {
 }
 
 Result<crypto::ServerNames> load_https_names(const node::Config& config) {
-  if (config.s3_tls_certificate_file.empty()) return make_error(ErrorCode::NotFound, "HTTPS is off");
+  if (config.s3_tls_certificate_file.empty())
+    return make_error(ErrorCode::NotFound, "HTTPS is off");
   PREDA_TRY(const std::string pem, node::load_text(config.s3_tls_certificate_file));
   PREDA_TRY(crypto::ServerNames found, crypto::server_names_of(pem, advertised_s3_host(config)));
   for (std::string& name : found.names) name = printable(name);
@@ -257,13 +262,16 @@ Result<crypto::ServerNames> load_https_names(const node::Config& config) {
 
 // A missing address is not a warning, because clients may use only a DNS name.
 void print_https_names(const node::Config& config, const crypto::ServerNames& https) {
-  fmt::print("names in the HTTPS certificate: {}{}\n", fmt::join(https.names, ", "), https.names.empty() ? "none" : "");
+  fmt::print("names in the HTTPS certificate: {}{}\n", fmt::join(https.names, ", "),
+             https.names.empty() ? "none" : "");
   if (!https.covers_host)
-    fmt::print("note: clients that connect to this node as {} will reject the certificate\n", advertised_s3_host(config));
+    fmt::print("note: clients that connect to this node as {} will reject the certificate\n",
+               advertised_s3_host(config));
 }
 
 int config_check(const std::string& named_file, const std::string& directory, bool is_json) {
-  PREDA_TRY_EXIT(kExitNotFound, const auto location, locate_cluster(named_file, directory, LookupOrder::node_first));
+  PREDA_TRY_EXIT(kExitNotFound, const auto location,
+                 locate_cluster(named_file, directory, LookupOrder::node_first));
   const std::string& config_file = location.config_file;
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
@@ -285,7 +293,8 @@ int config_check(const std::string& named_file, const std::string& directory, bo
   for (const std::string& denied : check_access_of_service(*check.config))
     (has_custom_service_user() ? warnings : errors).push_back(denied);
   const auto https = load_https_names(*check.config);
-  if (is_json) return print_check_as_json(errors, warnings, https ? https->names : std::vector<std::string>{});
+  if (is_json)
+    return print_check_as_json(errors, warnings, https ? https->names : std::vector<std::string>{});
   if (https) print_https_names(*check.config, *https);
   for (const std::string& error : errors) fmt::print(stderr, "{}: error: {}\n", config_file, error);
   for (const std::string& warning : warnings)
@@ -303,7 +312,8 @@ void add_config_commands(Command& root) {
   add_config_show_command(config);
   Command check = config.command("check", "List all errors in a configuration file");
   auto& file = check.state<std::string>();
-  check.option("FILE", file, "Configuration file of a node (default: that of the local node)").non_empty();
+  check.option("FILE", file, "Configuration file of a node (default: that of the local node)")
+      .non_empty();
   check.option("--config", file, "Same as FILE").excludes("FILE");
   const auto& directory = check.text("--dir", "Check the node in this directory");
   check.runs(config_check, file, directory, check.flag("--json", "Print JSON"));
@@ -321,9 +331,11 @@ Result<void> wait_for_previous_server(procedures::DriveSurvey& survey, const nod
     const Result<void> unused = procedures::check_not_running(survey, config);
     if (unused) return {};
     if (waited_ms == kNoticeAfterMs)
-      telemetry::log_warn("delayed the start, because the node is already running", {{"node", config.node_name}});
+      telemetry::log_warn("delayed the start, because the node is already running",
+                          {{"node", config.node_name}});
     if (waited_ms >= kExitWaitMs)
-      return make_error(ErrorCode::Conflict,
+      return make_error(
+          ErrorCode::Conflict,
           fmt::format("node {} is already running; see `predastore status --config {}`\n{}",
                       config.node_name, shell_word(config.path), unused.error().detail));
     ::poll(nullptr, 0, kLockPollMs);

@@ -11,10 +11,10 @@
 #include <set>
 
 #include "base/host_port.h"
+#include "base/shell_word.h"
 #include "cluster/identity/group_memory.h"
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
-#include "base/shell_word.h"
 #include "env/disk_identity.h"
 
 namespace predastore::node {
@@ -134,8 +134,8 @@ std::vector<std::string> exposed_secrets(const Config& config) {
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;
-    exposed.push_back(
-        fmt::format("the secret file {0} is accessible to all users: run chmod o-rwx {0}", shell_word(file)));
+    exposed.push_back(fmt::format(
+        "the secret file {0} is accessible to all users: run chmod o-rwx {0}", shell_word(file)));
   }
   return exposed;
 }

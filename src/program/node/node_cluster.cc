@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/shell_word.h"
 #include "meta/queries/own_nodes.h"
 #include "meta/settings.h"
 #include "node/local_node.h"
@@ -13,7 +14,6 @@
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
-#include "base/shell_word.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::node {
@@ -175,8 +175,8 @@ meta::Bootstrap Node::bootstrap() const {
 
 void Node::open_control_plane() {
   parts_->registry = std::make_unique<cluster::Registry>(
-      env_, local_node(config()), *parts_->addresses, *parts_->meta, *parts_->meta, options_.refuse_peers,
-      [this] { return parts_->server.was_reached(); });
+      env_, local_node(config()), *parts_->addresses, *parts_->meta, *parts_->meta,
+      options_.refuse_peers, [this] { return parts_->server.was_reached(); });
   parts_->registry->when_removed([this] {
     telemetry::log_error(
         "this node was removed from the cluster and stopped serving; `predastore node join "

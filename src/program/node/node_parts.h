@@ -67,10 +67,14 @@ struct Node::Parts {
               {node.config().node_id, [&node] { return node.status(); },
                [&node] { return node.is_leader(); }}),
         clocks(
-            env, node.config().node_id, client, [this, &node] {
- std::vector<NodeId> machines = node.others();
- std::erase_if(machines, [this](NodeId id) { return registry && registry->has_unused_token(id); });
- return machines; },
+            env, node.config().node_id, client,
+            [this, &node] {
+              std::vector<NodeId> machines = node.others();
+              std::erase_if(machines, [this](NodeId id) {
+                return registry && registry->has_unused_token(id);
+              });
+              return machines;
+            },
             [this] { return registry && registry->was_read(); }),
         meter(env.clock),
         stopping(env.clock),

@@ -20,6 +20,7 @@
 #include "audit/audit_log.h"
 #include "base/build_name.h"
 #include "base/last_words.h"
+#include "base/shell_word.h"
 #include "cluster/health/cluster_view.h"
 #include "cluster/identity/admission_rules.h"
 #include "cluster/identity/certificate_files.h"
@@ -62,7 +63,6 @@
 #include "node/startup_progress.h"
 #include "telemetry/log.h"
 #include "telemetry/log_output.h"
-#include "base/shell_word.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::node {

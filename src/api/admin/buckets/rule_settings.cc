@@ -83,7 +83,7 @@ Result<std::vector<lifecycle::Step>> parse_transitions(const RuleTexts& texts, b
       step.newer_versions = parse_integer<std::uint32_t>(rest);
     if ((!step.days && !step.date_ms) || (!rest.empty() && !step.newer_versions))
       return invalid_rule("write each transition as CLASS:DAYS, such as STANDARD_IA:30");
-    if (std::ranges::any_of(step.storage_class, [](char c) { return c >= 'a' && c <= 'z'; }))
+    if (lifecycle::transition_rank(step.storage_class) == 0)
       return invalid_rule(
           "a transition needs a storage class, such as STANDARD_IA or GLACIER_IR. To move objects "
           "to a pool, run `predastore class set CLASS --pool POOL` first");

@@ -136,7 +136,8 @@ void note_joining_nodes(const meta::Topology& topology, ClusterReport& report) {
 }
 
 // The log and this node must both find no agreement: each alone lags briefly after a start.
-void note_time_agreement(const TimeAgreement& agreement, const Registry& registry, ClusterReport& report) {
+void note_time_agreement(const TimeAgreement& agreement, const Registry& registry,
+                         ClusterReport& report) {
   const meta::ClusterState& state = *report.state;
   if (state.feature_level < feature::kSafeTime || state.is_time_agreed) return;
   std::vector<NodeId> voters;
@@ -144,7 +145,9 @@ void note_time_agreement(const TimeAgreement& agreement, const Registry& registr
     if (node.is_voter) voters.push_back(node.id);
   }
   report.distrusted_clock_step = agreement.distrusted_step();
-  const auto machines = std::ranges::count_if(report.nodes, [&registry](const NodeReport& node) { return !registry.has_unused_token(node.id); });
+  const auto machines = std::ranges::count_if(report.nodes, [&registry](const NodeReport& node) {
+    return !registry.has_unused_token(node.id);
+  });
   report.lacks_time_agreement = machines > 1 && !agreement.majority_time(voters);
 }
 

@@ -102,7 +102,9 @@ Result<void> Admission::admit(const Holder& holder, Audience audience,
   return refused(
       "this request requires an operator certificate, but used the certificate of " +
       holder.to_text() +
-      ". Run the command on the cluster's first machine, or select a certificate with PREDASTORE_OPERATOR. To create one on any machine, run `predastore cert operator NAME --ca DIR` with ca.pem and ca.key in DIR, or `predastore cert restore` with the recovery secret");
+      ". Run the command on the cluster's first machine, or select a certificate with "
+      "PREDASTORE_OPERATOR. To create one on any machine, run `predastore cert operator NAME --ca "
+      "DIR` with ca.pem and ca.key in DIR, or `predastore cert restore` with the recovery secret");
 }
 
 }  // namespace predastore::cluster

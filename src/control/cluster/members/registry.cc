@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "cluster/addresses/address_book.h"
-#include "telemetry/log.h"
 #include "cluster/identity/join_record.h"
+#include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::cluster {
@@ -97,7 +97,8 @@ Task<void> Registry::find_unused_tokens() {
   const Instant deadline = env_.clock.now() + kLookTimeout;
   std::set<NodeId> unused;
   for (const NodeRecord& node : nodes_) {  // only this task changes them
-    if (is_stopping() || node.node == self_ || node.is_voter || may_hold_data(node.node) || joined_spares_.contains(node.node))
+    if (is_stopping() || node.node == self_ || node.is_voter || may_hold_data(node.node) ||
+        joined_spares_.contains(node.node))
       continue;
     const std::string id = meta::settings::id_of(node.node);
     const auto token = co_await kJoinRecord.get(settings_, deadline, id);

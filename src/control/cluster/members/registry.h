@@ -25,7 +25,8 @@ class Registry final : public PeriodicTask {
 
   // All outlive this. `refuse` may be empty. `was_reached`: another node has called this one.
   Registry(Environment env, const LocalNode& local, AddressBook& addresses,
-           meta::TopologyService& topology, meta::SettingsService& settings, Refuse refuse, std::function<bool()> was_reached);
+           meta::TopologyService& topology, meta::SettingsService& settings, Refuse refuse,
+           std::function<bool()> was_reached);
 
   // Called once, when this node has been removed from the cluster. Before run().
   void when_removed(std::function<void()> removed) { removed_ = std::move(removed); }
@@ -73,7 +74,7 @@ class Registry final : public PeriodicTask {
   std::vector<NodeRecord> nodes_;
   std::set<NodeId> draining_;
   std::set<NodeId> unused_tokens_;
-  std::set<NodeId> joined_spares_;  // their tokens need no further query
+  std::set<NodeId> joined_spares_;         // their tokens need no further query
   std::map<RingEpoch, RingRecord> rings_;  // that are kept; a ring of an epoch never changes
   // By any of them; none as long as one is not known.
   std::optional<std::map<NodeId, std::set<Pool>>> named_;

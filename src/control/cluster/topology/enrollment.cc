@@ -37,10 +37,12 @@ Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string
 
 // Order of writes: the token expires, by compare and swap so that a concurrent join either wins
 // or fails; then its node is removed, which invalidates the token's certificate.
-Task<Result<void>> retire_unused_token(meta::MetaService& meta, NodeRecord successor, Instant deadline) {
+Task<Result<void>> retire_unused_token(meta::MetaService& meta, NodeRecord successor,
+                                       Instant deadline) {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(deadline));
   const auto old = find_node(topology, successor.name);
-  if (!old || old->name != successor.name || old->node == successor.node || old->is_departed || old->is_voter || repair::names(topology.ring, old->node))
+  if (!old || old->name != successor.name || old->node == successor.node || old->is_departed ||
+      old->is_voter || repair::names(topology.ring, old->node))
     co_return Result<void>{};
   const std::string id = id_of(old->node);
   PREDA_CO_TRY(const auto stored, co_await kJoinRecord.get(meta, deadline, id));
@@ -87,7 +89,8 @@ Task<Result<void>> register_node(Clock& clock, meta::MetaService& meta, Registra
         id, registration.token_serial, *registration.sealed_identity, clock.now() + kStepTimeout));
   }
   if (registration.token) {
-    PREDA_CO_CHECK(co_await retire_unused_token(meta, registration.node, clock.now() + kStepTimeout));
+    PREDA_CO_CHECK(
+        co_await retire_unused_token(meta, registration.node, clock.now() + kStepTimeout));
   }
   co_return co_await meta.put_node(registration.node, clock.now() + kStepTimeout);
 }

@@ -209,7 +209,8 @@ Task<Result<TopologyChanges::Look>> TopologyChanges::look(repair::ShapeWish wish
     PREDA_CO_TRY(node->is_up, co_await answers_after_all(wish.node));
   }
   const auto seen = std::ranges::find(report.nodes, wish.node, &NodeReport::id);
-  if (wish.verb == ShapeVerb::remove && seen != report.nodes.end() && !seen->is_up && !seen->may_hold_data) {
+  if (wish.verb == ShapeVerb::remove && seen != report.nodes.end() && !seen->is_up &&
+      !seen->may_hold_data) {
     const std::string id = meta::settings::id_of(wish.node);
     PREDA_CO_TRY(const auto token, co_await kJoinRecord.get(meta_, deadline(), id));
     now.facts.has_never_joined = token && token->machine.empty();

@@ -255,6 +255,7 @@ void add_rule_options(Command& command, api::ReplicationRule& rule) {
 
 // `empty` has one kind of rule, without settings.
 void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
+  group.released_under("bucket");
   const auto add = [&](const char* name, const char* verb, const char* help) {
     ClusterCommand command{group, name, help};
     auto& given = command.state(RuleArguments{verb, empty});
@@ -273,7 +274,8 @@ void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
     }
   };
   add("create", "create", "Create a rule");
-  add("set", "set", "Change the given settings of a rule, and keep the others");
+  if (empty.lifecycle)
+    add("set", "set", "Change the given settings of a rule, and keep the others");
   add("rm", "remove", "Remove a rule");
   ClusterCommand list{group, "ls", "List a bucket's rules"};
   auto& listed = list.state(RuleArguments{"", empty});
@@ -340,27 +342,31 @@ void print_bucket_rules(const api::BucketRules& rules) {
   print_rule_table("CORS RULE", cors);
 }
 
-void add_bucket_rule_commands(Command& bucket) {
-  Command expiry = bucket.group("lifecycle", "Manage the rules that expire and move objects");
-  add_rule_verbs(expiry, {.lifecycle = api::LifecycleRule{}});
-  expiry.footer(
-      "Rules also apply to existing objects. The commands count those that are due, and ask in a\n"
-      "terminal before deleting any. `predastore lifecycle dry-run BUCKET` lists them by name.\n\n"
-      "EXAMPLES\n"
-      "    predastore bucket lifecycle create logs old --prefix app/ --expire-days 90\n"
-      "    predastore bucket lifecycle set logs old --transition STANDARD_IA:30\n"
-      "    predastore bucket lifecycle ls logs\n"
-      "    predastore bucket lifecycle rm logs old");
-  Command copies =
-      bucket.group("replication", "Manage the rules that copy objects to an s3 target");
-  add_rule_verbs(copies, {.replication = api::ReplicationRule{}});
-  copies.footer(
-      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n\n"
-      "EXAMPLES\n"
-      "    predastore bucket replication create photos all --target offsite\n"
-      "    predastore bucket replication set photos all --deletes on\n"
-      "    predastore bucket replication ls photos\n"
-      "    predastore bucket replication rm photos all");
+void add_lifecycle_rule_commands(Command& group) {
+  add_rule_verbs(group, {.lifecycle = api::LifecycleRule{}});
+}
+
+void add_replication_rule_commands(Command& group, SetRate set_rate, ValueCheck rate_error) {
+  const api::ChangeBucketRule empty{.replication = api::ReplicationRule{}};
+  add_rule_verbs(group, empty);
+  ClusterCommand set{group, "set", "Change the given settings of a rule, or the rate limit"};
+  auto& given = set.state(RuleArguments{"set", empty});
+  set.option("BUCKET", given.bucket, "Bucket name");
+  set.option("RULE", given.request.id, "The rule's id").non_empty();
+  add_rule_options(set, *given.request.replication);
+  auto& rate = set.state<std::string>();
+  set.option(
+         "--rate", rate,
+         "Limit all replication to this many bytes per second, such as 100MiB; 0 removes the limit")
+      .check(std::move(rate_error));
+  set.runs([&given, &rate, set_rate](const ClusterChoice& cluster) {
+    if (rate.empty() && !given.request.id.empty()) return send_rule_change(cluster, given);
+    if (!rate.empty() && given.bucket.empty() && api::has_no_fields(*given.request.replication))
+      return set_rate(cluster, rate);
+    return fail(kExitUsage,
+                "specify either BUCKET and RULE with the settings to change, or only --rate, which "
+                "applies to all buckets");
+  });
 }
 
 }  // namespace predastore::cli

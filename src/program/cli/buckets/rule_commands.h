@@ -6,8 +6,12 @@
 
 namespace predastore::cli {
 
-// `bucket lifecycle` and `bucket replication`.
-void add_bucket_rule_commands(Command& bucket);
+struct ClusterChoice;
+
+// Both add `create`, `set`, `rm` and `ls`. `replication set --rate` calls `set_rate`.
+void add_lifecycle_rule_commands(Command& group);
+using SetRate = int (*)(const ClusterChoice& cluster, const std::string& rate);
+void add_replication_rule_commands(Command& group, SetRate set_rate, ValueCheck rate_error);
 // Reports likely typing mistakes in the rules of an apply file.
 void warn_about_declared_rules(const std::string& bucket,
                                const admin::api::BucketSettings& settings);

@@ -8,13 +8,13 @@
 #include <map>
 #include <optional>
 
+#include "base/shell_word.h"
 #include "cli/cluster/running_servers.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/installed.h"
 #include "cli/server/data_location.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
-#include "base/shell_word.h"
 #include "procedures/start/node_directory.h"
 
 namespace predastore::cli {
@@ -130,9 +130,9 @@ Result<std::string> locate_node(const std::string& directory) {
   PREDA_TRY(const ClusterLocation location, locate_in(directory));
   std::error_code error;
   if (!location.demo_directory.empty() && std::filesystem::exists(directory + "/n2", error))
-    return make_error(
-        ErrorCode::InvalidArgument,
-        fmt::format("{0} contains several nodes. Select one, as in --dir {0}/n1", shell_word(directory)));
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("{0} contains several nodes. Select one, as in --dir {0}/n1",
+                                  shell_word(directory)));
   return location.config_file;
 }
 

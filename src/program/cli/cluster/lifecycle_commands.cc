@@ -3,6 +3,7 @@
 #include <string>
 
 #include "admin/api/lifecycle.h"
+#include "cli/buckets/rule_commands.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/counted.h"
@@ -70,7 +71,8 @@ int lifecycle_dry_run(const ClusterChoice& cluster, api::LifecycleDryRun request
 }  // namespace
 
 void add_lifecycle_commands(Command& root) {
-  Command group = root.group("lifecycle", "Monitor and control lifecycle rules");
+  Command group = root.group("lifecycle", "Manage the rules that expire and move objects");
+  add_lifecycle_rule_commands(group);
   ClusterCommand{group, "status", "Show totals and the next due time of buckets"}.sends(
       api::kGetLifecycle, print_lifecycle);
 
@@ -95,8 +97,13 @@ void add_lifecycle_commands(Command& root) {
       .range(1, 86'400)
       .required();
   group.footer(
-      "`bucket lifecycle` or the S3 API sets the rules. Actions fall due at midnight UTC.\n\n"
+      "Rules also apply to existing objects. The commands count those that are due, and ask in a\n"
+      "terminal before deleting any. Actions fall due at midnight UTC.\n\n"
       "EXAMPLES\n"
+      "    predastore lifecycle create logs old --prefix app/ --expire-days 90\n"
+      "    predastore lifecycle set logs old --transition STANDARD_IA:30\n"
+      "    predastore lifecycle ls logs\n"
+      "    predastore lifecycle rm logs old\n"
       "    predastore lifecycle status\n"
       "    predastore lifecycle dry-run logs --days 30 --include-disabled\n"
       "    predastore lifecycle pause\n"

@@ -343,12 +343,15 @@ std::string tolerance_text(const api::Status& all) {
     out = fmt::format(" ({})", all.rs);
   else if (all.readable)
     out = fmt::format(" ({}, can lose {} more{})", all.rs, all.failures_left.value_or(0),
-                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
+                      all.drive_failures_left > all.failures_left ? " of the nodes" : "");
   std::string parts = all.may_fail;
   if (parts.empty()) return out;
-  if (const std::size_t at = parts.find(kNoNode); is_single && at != std::string::npos && parts.find("; no node yet") != at)
+  if (const std::size_t at = parts.find(kNoNode);
+      is_single && at != std::string::npos && parts.find("; no node yet") != at)
     parts.erase(at, kNoNode.size());
-  return fmt::format("{}\n{} {}", out, is_single && parts.starts_with("any ") ? "survives the loss of" : "may fail", parts);
+  return fmt::format("{}\n{} {}", out,
+                     is_single && parts.starts_with("any ") ? "survives the loss of" : "may fail",
+                     parts);
 }
 
 }  // namespace

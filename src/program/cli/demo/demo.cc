@@ -12,6 +12,7 @@
 
 #include "admin/api/status.h"
 #include "base/build_name.h"
+#include "base/shell_word.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
@@ -23,7 +24,6 @@
 #include "cli/run/run_directory.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"
-#include "base/shell_word.h"
 #include "env/host.h"
 
 namespace predastore::cli {

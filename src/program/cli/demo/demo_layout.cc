@@ -8,13 +8,13 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/shell_word.h"
 #include "crypto/certificates.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "env/config_files.h"
 #include "env/system_random.h"
 #include "procedures/start/new_cluster.h"
-#include "base/shell_word.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {

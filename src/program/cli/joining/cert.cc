@@ -4,6 +4,7 @@
 
 #include "admin/api/certificates.h"
 #include "base/parse.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
@@ -17,7 +18,6 @@
 #include "env/system_random.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/keys/stored_keys.h"
-#include "base/shell_word.h"
 #include "procedures/node_files.h"
 
 namespace predastore::cli {
@@ -111,7 +111,8 @@ Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   fmt::print("certificate  {0}.pem\nkey          {0}.key (only {1} may read it)\n", out,
              options.name);
   if (role == crypto::Role::operating)
-    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n", shell_word(out));
+    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n",
+               shell_word(out));
   return {};
 }
 

@@ -10,13 +10,13 @@
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
 #include "config/console_config.h"
+#include "crypto/holder.h"
 #include "env/config_files.h"
 #include "env/host.h"
 #include "model/bulk_transport.h"
 #include "model/rs_scheme.h"
 #include "procedures/host_check.h"
 #include "procedures/recovery/adopt_drives.h"
-#include "crypto/holder.h"
 #include "procedures/start/first_node.h"
 
 namespace predastore::cli {
@@ -67,9 +67,10 @@ int cluster_init(procedures::FirstNode wanted, bool is_started,
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
   PREDA_CHECK_EXIT(kExitFailed, procedures::check_no_orphaned_drive(wanted.directory));
   // The drives of an existing node are not empty. make_first_node() reports that node.
-  if (!host_files().exists(config_file) || procedures::is_unfinished_first_node(host_files(), wanted.directory)) {
-  PREDA_CHECK_EXIT(kExitFailed, procedures::check_pool_drives(wanted.pools, wanted.directory));
-}
+  if (!host_files().exists(config_file) ||
+      procedures::is_unfinished_first_node(host_files(), wanted.directory)) {
+    PREDA_CHECK_EXIT(kExitFailed, procedures::check_pool_drives(wanted.pools, wanted.directory));
+  }
   if (const Result<void> made = procedures::make_first_node(host_files(), wanted); !made) {
     const bool is_usage = made.error().code == ErrorCode::InvalidArgument;
     return fail(is_usage ? kExitUsage : kExitFailed, made.error().detail);
@@ -161,7 +162,9 @@ void add_cluster_init_command(Command& cluster) {
   auto& is_started = init.state(true);
   auto& pools = init.state<std::vector<std::string>>();
   init.runs(cluster_init, node, is_started, pools);
-  init.option("--node-name,--name", node.name, "Set the node name").shows_default().check(node_name_error);
+  init.option("--node-name,--name", node.name, "Set the node name")
+      .shows_default()
+      .check(node_name_error);
   add_address_options(init, node.address);
   init.parsed(
       "--rs", node.rs, parse_rs,

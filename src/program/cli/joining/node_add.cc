@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/parse.h"
+#include "base/shell_word.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
@@ -13,7 +14,6 @@
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "crypto/key_files.h"
-#include "base/shell_word.h"
 #include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
@@ -64,7 +64,8 @@ int put_into_ring(const ClusterChoice& cluster, const std::string& name) {
   const auto applied = call_cluster(cluster, api::kApplyRing, {}, request);
   if (applied.exit_code != 0) return applied.exit_code;
   fmt::print("node {} is in the ring, epoch {}\nnext: predastore job wait {} --dir {}\n", name,
-             applied.body.epoch.value_or(0), applied.body.job.value_or(0), shell_word(cluster.directory));
+             applied.body.epoch.value_or(0), applied.body.job.value_or(0),
+             shell_word(cluster.directory));
   return kExitOk;
 }
 

@@ -11,6 +11,7 @@
 
 #include "admin/api/options.h"
 #include "admin/api/status.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
@@ -19,6 +20,7 @@
 #include "cli/joining/console_notice.h"
 #include "cli/joining/node_add.h"
 #include "cli/recovery/adopt_command.h"
+#include "cli/terminal.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
@@ -27,15 +29,13 @@
 #include "env/config_files.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
+#include "node/listen_address.h"
 #include "procedures/host_check.h"
 #include "procedures/join/join.h"
 #include "procedures/join/join_token.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/pool_options.h"
 #include "procedures/recovery/adopt_drives.h"
-#include "base/shell_word.h"
-#include "cli/terminal.h"
-#include "node/listen_address.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -134,7 +134,9 @@ Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTok
   procedures::JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
   // The cluster either replaces a node of this name, or rejects the token.
-  std::erase_if(token.peers, [&options](const node::NodeEntry& peer) { return peer.name == options.name && !peer.has_meta; });
+  std::erase_if(token.peers, [&options](const node::NodeEntry& peer) {
+    return peer.name == options.name && !peer.has_meta;
+  });
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
   PREDA_TRY(auto authority, procedures::load_authority(authority_of(like, options.ca_directory)));
@@ -194,11 +196,14 @@ Result<void> confirm_token_address(const node::NodeEntry& entry, bool is_confirm
   Result<void> checked = node::check_advertised_address(entry.cluster_address);
   if (checked || checked.error().code != ErrorCode::Unavailable) return checked;
   fmt::print(stderr,
-             "warning: cannot listen on {} yet: {}. The token of node {} may be for another machine. A join uses up the token, and the node will wait for the address. To undo a join, run `predastore node rm {} --dead` on the cluster\n",
+             "warning: cannot listen on {} yet: {}. The token of node {} may be for another "
+             "machine. A join uses up the token, and the node will wait for the address. To undo a "
+             "join, run `predastore node rm {} --dead` on the cluster\n",
              entry.cluster_address, checked.error().detail, entry.name, shell_word(entry.name));
   std::clearerr(stdin);  // the token may have been pasted
   if (is_confirmed || offer_to_cancel()) return {};
-  return make_error(ErrorCode::Conflict, "the join was cancelled. Use this machine's token, or confirm with --yes");
+  return make_error(ErrorCode::Conflict,
+                    "the join was cancelled. Use this machine's token, or confirm with --yes");
 }
 
 Result<std::string> read_token(const NodeJoinOptions& options) {
@@ -333,7 +338,11 @@ class HostJoinSite final : public procedures::JoinSite {
  public:
   HostJoinSite(const procedures::JoinPlan& plan, const std::optional<OldDrives>& old,
                const procedures::PoolOptions& pools, bool is_confirmed)
-      : token_(plan.token), directory_(plan.directory), old_(old), pools_(pools), is_confirmed_(is_confirmed) {}
+      : token_(plan.token),
+        directory_(plan.directory),
+        old_(old),
+        pools_(pools),
+        is_confirmed_(is_confirmed) {}
 
   Result<void> check() override {
     PREDA_CHECK(procedures::check_pool_drives(pools_, directory_));
@@ -380,7 +389,8 @@ class HostJoinSite final : public procedures::JoinSite {
 };
 
 Result<void> join(const procedures::JoinToken& token, const std::string& directory,
-                  const std::optional<OldDrives>& old, const procedures::PoolOptions& pools, bool is_confirmed) {
+                  const std::optional<OldDrives>& old, const procedures::PoolOptions& pools,
+                  bool is_confirmed) {
   if (!old) {
     PREDA_CHECK(procedures::check_no_orphaned_drive(directory));
   }
@@ -458,7 +468,8 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   }
   for (const api::RegisteredNode& listed : answer.body.nodes) {
     if (listed.name == options.name && listed.state != "departed")
-      fmt::print(stderr, "revoked the unused token of node {} at {}\n", listed.name, listed.cluster_address);
+      fmt::print(stderr, "revoked the unused token of node {} at {}\n", listed.name,
+                 listed.cluster_address);
   }
   if (options.out.empty()) {
     fmt::print("{}\n", line);
@@ -484,7 +495,11 @@ int node_join(const NodeJoinOptions& options) {
   PREDA_TRY_EXIT(kExitFailed, const auto token, procedures::decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (wall_now_ms() >= token.expires_ms)
-    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Repeat `predastore node token {}` to create a new token", time_text(token.expires_ms), shell_word(token.node.name)));
+    return fail(
+        kExitFailed,
+        fmt::format(
+            "the token expired at {} UTC. Repeat `predastore node token {}` to create a new token",
+            time_text(token.expires_ms), shell_word(token.node.name)));
   std::error_code error;
   std::string directory = fs::absolute(options.directory, error).lexically_normal().string();
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
@@ -530,7 +545,8 @@ void add_joining_commands(Command& node) {
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
   add_start_option(joining, options.is_started);
-  joining.flag("--yes", options.is_confirmed, "Confirm a join although this machine does not have the token's address yet");
+  joining.flag("--yes", options.is_confirmed,
+               "Confirm a join although this machine does not have the token's address yet");
   add_pool_option(joining, options.pools);
   joining
       .option("--drives-of", options.drives_of,

@@ -9,6 +9,7 @@
 
 #include "admin/api/kms.h"
 #include "admin/api/recovery_secret.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/json_output.h"
@@ -19,7 +20,6 @@
 #include "env/run_task.h"
 #include "env/text_file.h"
 #include "kms/recovery/kit.h"
-#include "base/shell_word.h"
 #include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {

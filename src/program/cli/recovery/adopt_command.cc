@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
@@ -14,7 +15,6 @@
 #include "drives/drive_edit.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/recovery/found_keys.h"
-#include "base/shell_word.h"
 #include "procedures/start/start_checks.h"
 
 namespace predastore::cli {
@@ -36,7 +36,8 @@ int node_adopt(const procedures::AdoptionOptions& options) {
     return fail(kExitFailed, done.error().detail + ". Correct this, and repeat the command");
   fmt::print("adopted the drives; the configuration is {}\n", file);
   for (const std::string& step : adoption->next_steps) fmt::print("next: {}\n", printable(step));
-  fmt::print("next: check the metadata and the keys with `predastore recover --config {}`\n", shell_word(file));
+  fmt::print("next: check the metadata and the keys with `predastore recover --config {}`\n",
+             shell_word(file));
   PREDA_CHECK_EXIT(kExitFailed, start_node(file, false));
   return kExitOk;
 }

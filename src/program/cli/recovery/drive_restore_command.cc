@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "backup/notes.h"
+#include "base/shell_word.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/counted.h"
@@ -22,7 +23,6 @@
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/recorded_members.h"
 #include "kv/kv.h"
-#include "base/shell_word.h"
 #include "procedures/recovery/replica_steps.h"
 
 namespace predastore::cli {

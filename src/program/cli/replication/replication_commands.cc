@@ -7,6 +7,7 @@
 
 #include "admin/api/replication.h"
 #include "base/text.h"
+#include "cli/buckets/rule_commands.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/counted.h"
@@ -244,7 +245,8 @@ std::string replication_rate_error(const std::string& text) {
 }  // namespace
 
 void add_replication_commands(Command& root) {
-  Command group = root.group("replication", "Monitor and control replication to other S3 services");
+  Command group = root.group("replication", "Manage replication to other S3 services");
+  add_replication_rule_commands(group, replication_limit, replication_rate_error);
   ClusterCommand status{group, "status", "Show the backlog and errors of each destination"};
   status.runs(replication_status,
               status.text("BUCKET", "Also list this bucket's failed and skipped objects"));
@@ -274,16 +276,14 @@ void add_replication_commands(Command& root) {
   resume.flag("--overwrite", change.overwrite,
               "Allow replication to replace the destination's other objects from now on");
 
-  ClusterCommand limit{group, "set", "Set the rate limit of replication"};
-  limit.runs(
-      replication_limit,
-      limit.argument("--rate",
-                     "Send at most this many bytes per second, such as 100MiB; 0 removes the limit",
-                     replication_rate_error));
   group.footer(
-      "Define a destination with `predastore target create`, and a bucket's rules with\n"
-      "`predastore bucket replication create`.\n\n"
+      "Define a destination with `predastore target create`. Removing a rule keeps its "
+      "replicas.\n\n"
       "EXAMPLES\n"
+      "    predastore replication create photos all --target offsite\n"
+      "    predastore replication set photos all --deletes on\n"
+      "    predastore replication ls photos\n"
+      "    predastore replication rm photos all\n"
       "    predastore replication status\n"
       "    predastore replication verify photos\n"
       "    predastore replication retry photos --key 2026/beach.jpg\n"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/shell_word.h"
 #include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
 #include "crypto/trust.h"
@@ -14,7 +15,6 @@
 #include "procedures/keys/derived_identity.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/adopt_files.h"
-#include "base/shell_word.h"
 #include "procedures/recovery/found_keys.h"
 
 namespace predastore::procedures {
@@ -296,8 +296,9 @@ class CertificatePlanner {
   }
 
   std::string issue_command(const node::NodeEntry& entry) const {
-    return fmt::format("predastore cert issue --ca {} --node-id {:016x} --host {} --out {}", shell_word(home()),
-                       entry.id.value(), host_of(entry), shell_word(entry.name));
+    return fmt::format("predastore cert issue --ca {} --node-id {:016x} --host {} --out {}",
+                       shell_word(home()), entry.id.value(), host_of(entry),
+                       shell_word(entry.name));
   }
   static std::string host_of(const node::NodeEntry& entry) {
     const auto address = parse_host_port(entry.cluster_address);

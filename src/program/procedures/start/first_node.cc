@@ -7,8 +7,8 @@
 #include <map>
 
 #include "base/host_port.h"
-#include "env/directory_lock.h"
 #include "base/shell_word.h"
+#include "env/directory_lock.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::procedures {
@@ -27,8 +27,11 @@ Result<void> prepare(ConfigFiles& disk, const std::string& directory,
     return disk.sync_directory(directory);  // the mark must be durable before the keys
   }
   if (disk.exists(directory + "/predastore.toml"))
-    return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("a cluster already exists: {0} has files of an existing node. Nothing was changed. Check it with `predastore status --dir {0}`", shell_word(directory)));
+    return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("a cluster already exists: {0} has files of an existing node. Nothing was "
+                    "changed. Check it with `predastore status --dir {0}`",
+                    shell_word(directory)));
   PREDA_TRY(const std::string other, find_unexpected_entry(disk, directory, expected));
   if (!other.empty())
     return make_error(

@@ -137,7 +137,8 @@ Result<void> remove(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& p
   const bool is_named = names(ring, wish.node);
   if (wish.is_dead) {
     PREDA_CHECK(check_dead(facts, wish.node));
-  } else if (is_named || (!facts.topology.draining.contains(wish.node) && !facts.has_never_joined)) {
+  } else if (is_named ||
+             (!facts.topology.draining.contains(wish.node) && !facts.has_never_joined)) {
     return conflict(
         fmt::format("cannot remove node {0}: it has not been drained. Run `predastore node drain "
                     "{0}`, or pass --dead if it has failed permanently",
