@@ -2762,7 +2762,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile, balancing, strict_zones]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, list_own_buckets, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile, balancing, strict_zones]
       properties:
         name: { type: string, description: "Shown in the console." }
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
@@ -2775,6 +2775,7 @@ components:
         feature_level: { type: integer, minimum: 0 }
         new_buckets: { type: string, enum: ["private", "open"], description: "Open buckets start with ACLs enabled and no public access block." }
         minio_clients: { type: boolean, description: "Whether AssumeRole and ListBuckets follow MinIO's rules." }
+        list_own_buckets: { type: boolean, description: "Whether ListBuckets shows a limited key its buckets." }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "How long a node is down before its shards are rebuilt on other nodes; 0 is never." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and rebalance assume." }
         bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "For shard data between nodes." }
@@ -4417,6 +4418,7 @@ components:
         admin: { type: string, enum: ["operators", "nodes"], description: "Only an operator can set `operators`." }
         new_buckets: { type: string, enum: ["private", "open"] }
         minio_clients: { type: boolean }
+        list_own_buckets: { type: boolean }
         rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
         drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
         bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "`tcp` requires feature level 9. `tcp-unencrypted` requires level 15, and lets anyone on the network path read, forge and overwrite object data." }

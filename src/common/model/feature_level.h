@@ -128,6 +128,7 @@ inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kLostMasterKeys = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kRevokedNames = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kMinioMove = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kOwnBucketListing = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kMfaDeleteElement = FeatureLevel::twenty_third;
 }  // namespace feature

@@ -396,6 +396,9 @@ void add_cluster_set(Command& cluster) {
              "Create buckets with public access blocked and ACLs disabled (private), or "
              "without these restrictions (open)")
       .one_of({"private", "open"});
+  set.on_off("--list-own-buckets", request.list_own_buckets,
+             "Let a key without s3:ListAllMyBuckets list the buckets that it may use (default: on, "
+             "but off in upgraded clusters)");
   set.on_off("--minio-clients", request.minio_clients,
              "Follow MinIO's rules for ListBuckets and for AssumeRole without a role");
   set.on_off("--minio-profile", request.minio_profile,

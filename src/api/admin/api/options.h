@@ -100,7 +100,8 @@ struct Cluster {
   std::uint32_t feature_level = 0;
   // One of: private, open. Open buckets start with ACLs enabled and no public access block.
   std::string new_buckets{};
-  bool minio_clients = false;  // Whether AssumeRole and ListBuckets follow MinIO's rules.
+  bool minio_clients = false;     // Whether AssumeRole and ListBuckets follow MinIO's rules.
+  bool list_own_buckets = false;  // Whether ListBuckets shows a limited key its buckets.
   // How long a node is down before its shards are rebuilt on other nodes; 0 is never.
   std::uint32_t rebuild_after_seconds = 0;
   std::uint64_t drive_bytes_per_second = 0;  // The speed that repair and rebalance assume.
@@ -116,8 +117,9 @@ struct Cluster {
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (name, admin, compression, sweep, inline_max_bytes, write_epoch,
                        commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients,
-                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
-                       degraded_writes, minio_profile, balancing, strict_zones))
+                       list_own_buckets, rebuild_after_seconds, drive_bytes_per_second,
+                       bulk_transport, encryption, degraded_writes, minio_profile, balancing,
+                       strict_zones))
 
 // At least one field must be present.
 struct SetCluster {
@@ -134,6 +136,7 @@ struct SetCluster {
   std::optional<std::string> admin{};
   std::optional<std::string> new_buckets{};  // One of: private, open.
   std::optional<bool> minio_clients{};
+  std::optional<bool> list_own_buckets{};
   std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
   std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
   // One of: quic, tcp, tcp-unencrypted. `tcp` requires feature level 9. `tcp-unencrypted` requires
@@ -149,9 +152,9 @@ struct SetCluster {
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (name, compression, reconcile, inline_max_bytes, sweep, upgrade, admin,
-                       new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second,
-                       bulk_transport, encryption, degraded_writes, minio_profile, accept_loss,
-                       balancing, strict_zones))
+                       new_buckets, minio_clients, list_own_buckets, rebuild_after_seconds,
+                       drive_bytes_per_second, bulk_transport, encryption, degraded_writes,
+                       minio_profile, accept_loss, balancing, strict_zones))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -297,7 +297,8 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .garbage_epochs = state.garbage_epochs,
                     .feature_level = static_cast<std::uint32_t>(state.feature_level),
                     .new_buckets = identities->options().are_new_buckets_open ? "open" : "private",
-                    .minio_clients = identities->options().has_minio_clients};
+                    .minio_clients = identities->options().has_minio_clients,
+                    .list_own_buckets = identities->lists_own_buckets()};
   PREDA_CO_TRY(body.name, co_await meta::settings::kClusterName.get(call.meta, call.deadline()));
   body.minio_profile = identities->options().has_minio_profile;
   PREDA_CO_TRY(const auto repairs,
@@ -345,6 +346,9 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
     if (request.new_buckets) options.are_new_buckets_open = request.new_buckets == "open";
     options.has_minio_clients = request.minio_clients.value_or(options.has_minio_clients);
     options.has_minio_profile = request.minio_profile.value_or(options.has_minio_profile);
+    if (request.list_own_buckets.has_value()) {
+      PREDA_CHECK(access::set_lists_own_buckets(transaction, *request.list_own_buckets));
+    }
     return access::set_options(transaction, options);
   });
 }
@@ -465,7 +469,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
   }
   if (request.new_buckets || request.minio_clients.has_value() ||
-      request.minio_profile.has_value()) {
+      request.list_own_buckets.has_value() || request.minio_profile.has_value()) {
     PREDA_CO_CHECK(co_await set_access_options(call, request));
   }
   if (request.admin) {

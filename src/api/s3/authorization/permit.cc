@@ -101,7 +101,8 @@ S3Result<void> Permit::check_operation() {
         may_allow_other_accounts(*bucket_, "s3:DeleteObjectVersion"))
       return {};
   }
-  if (operation.name == "ListBuckets" && state_->options().serves_minio_clients() &&
+  if (operation.name == "ListBuckets" &&
+      (state_->options().serves_minio_clients() || state_->lists_own_buckets()) &&
       is_in_bucket_account()) {
     const Decision decision = decide(action, {});
     filters_buckets_ = !decision.is_allowed() && decision.reason != Decision::Reason::explicit_deny;
@@ -327,6 +328,17 @@ S3Result<void> Permit::require_sender(bool is_strict) {
 bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {
   return !state_->is_enabled() ||
          decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
+}
+
+// A key for one prefix, or only for uploads, cannot list the top level of its bucket.
+bool Permit::may_see(const access::BucketAccess& listed) {
+  return may_list(listed, "") ||
+         (state_->lists_own_buckets() && decide({"s3:GetBucketLocation", listed}, {}).is_allowed());
+}
+
+S3Result<void> Permit::check_empty_bucket_list() {
+  if (!filters_buckets_ || state_->options().serves_minio_clients()) return {};
+  return require({request_.operation.action.name, *bucket_, object_key()});
 }
 
 bool Permit::may_read(std::string_view action) {

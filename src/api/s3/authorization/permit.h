@@ -50,6 +50,9 @@ class Permit {
   bool bypasses_governance(std::string_view key, std::string_view version);
   // ListBuckets must omit the buckets that the caller may not list.
   bool filters_buckets() const { return filters_buckets_; }
+  bool may_see(const access::BucketAccess& listed);
+  // As at AWS, a caller without access to any bucket is denied. MinIO returns an empty list.
+  S3Result<void> check_empty_bucket_list();
 
   // Replaces the owner and ACL in the headers of a new object or upload.
   void set_ownership(access::StoredHeaders& headers) const;

@@ -30,7 +30,7 @@ Task<S3Result<std::vector<BucketRecord>>> visible_buckets(Call& call, BucketList
         const auto found =
             co_await call.authorizer.find_bucket(bucket.name, Freshness::cached, deadline);
         if (!found && found.error().code != S3Code::NoSuchBucket) co_return found.error();
-        if (!found || !permit.may_list(**found, "")) continue;
+        if (!found || !permit.may_see(**found)) continue;
       }
       visible.push_back(std::move(bucket));
       if (visible.size() > listing.max_buckets) co_return visible;
@@ -46,6 +46,10 @@ Task<S3Result<Reply>> list_buckets(Call& call) {
   PREDA_CO_TRY(BucketListing listing, parse_bucket_listing(call.query));
   PREDA_CO_CHECK(co_await call.reserve(kBucketMemoryBytes * listing.max_buckets));
   PREDA_CO_TRY(auto buckets, co_await visible_buckets(call, listing));
+  if (buckets.empty() && listing.prefix.empty() && listing.region.empty() &&
+      listing.resume_after.empty()) {
+    PREDA_CO_CHECK(call.permit.check_empty_bucket_list());
+  }
   const Owner owner = call.permit.owners().bucket;
   const bool is_short = buckets.size() <= kAtOnceMax;
   auto write = [&] { return bucket_listing_xml(listing, std::move(buckets), owner); };

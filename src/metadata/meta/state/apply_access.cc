@@ -63,14 +63,18 @@ Result<void> apply_change_access(Transaction& txn, pb::ChangeAccess& command) {
   return {};
 }
 
-void begin_access_control(Transaction& txn, const std::string& account_id) {
+void begin_access_control(Transaction& txn, const std::string& account_id, bool is_new_cluster) {
   if (!txn.has_reached(feature::kAccessControl) || txn.system.access_generation() != 0) return;
   StateView& view = txn.state.view();
   const std::string prefix = keys::setting(settings::kAccessKey.name);
   const access_records::KeySettings old_keys = rows_under(view, prefix);
   for (const auto& [id, value] : old_keys) view.erase(kTopology, prefix + id);
   const std::string account = account_id.empty() ? kDefaultAccountId : account_id;
-  for (const auto& record : access_records::initial_records(account, old_keys, txn.time_ms))
+  auto initial = access_records::initial_records(account, old_keys, txn.time_ms);
+  PREDA_ASSERT(initial.front().has_options());
+  if (is_new_cluster && txn.has_reached(feature::kOwnBucketListing))
+    initial.front().mutable_options()->set_lists_own_buckets(true);
+  for (const auto& record : initial)
     write_access_row(txn, access_records::name_of(record), record.SerializeAsString());
   txn.system.set_access_generation(1);
 }

@@ -106,7 +106,7 @@ Result<void> apply_initialise(Transaction& txn, pb::Initialise& command) {
     view.put(kTopology, keys::setting(settings::kHasNoShares.name), "1");
   if (txn.has_reached(feature::kStrictZones))
     view.put(kTopology, keys::setting(settings::kStrictZones.name), "1");
-  begin_access_control(txn, command.account_id());
+  begin_access_control(txn, command.account_id(), /*is_new_cluster=*/true);
   return {};
 }
 
@@ -118,7 +118,7 @@ Result<void> apply_raise_feature_level(Transaction& txn, pb::RaiseFeatureLevel& 
     return make_error(ErrorCode::InvalidArgument, "a feature level never falls");
   txn.system.set_feature_level(command.to());
   txn.system.set_feature_level_build(command.build());
-  begin_access_control(txn, command.account_id());
+  begin_access_control(txn, command.account_id(), /*is_new_cluster=*/false);
   return {};
 }
 

@@ -56,7 +56,7 @@ struct UsageChange {
 
 // ---- apply_access.cc
 // When the level is first reached: creates the first account, and turns the keys into users.
-void begin_access_control(Transaction& txn, const std::string& account_id);
+void begin_access_control(Transaction& txn, const std::string& account_id, bool is_new_cluster);
 // Ends all sessions, whose revocation may have been lost, and makes all nodes reload.
 void reset_access_after_recovery(Transaction& txn);
 

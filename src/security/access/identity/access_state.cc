@@ -11,6 +11,10 @@ AccessOptions AccessState::options() const {
   return {stored.are_new_buckets_open(), stored.has_minio_clients(), stored.has_minio_profile()};
 }
 
+bool AccessState::lists_own_buckets() const {
+  return options_->stored.options().lists_own_buckets();
+}
+
 const Account& AccessState::first_account() const {
   return *accounts_.at(options_->stored.options().first_account());
 }

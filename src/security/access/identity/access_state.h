@@ -43,6 +43,8 @@ class AccessState {
   AccessOptions options() const;
 
   const Account& first_account() const;
+  // Whether ListBuckets shows a caller without s3:ListAllMyBuckets the buckets that it may use.
+  bool lists_own_buckets() const;
   // The id "root", which owns the buckets of earlier feature levels, selects the first account.
   const Account* find_account(std::string_view id) const;
   const Account* find_account_by_canonical_id(std::string_view canonical_id) const;

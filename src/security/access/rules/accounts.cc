@@ -108,4 +108,15 @@ Result<void> set_options(Transaction& transaction, AccessOptions options) {
   return {};
 }
 
+Result<void> set_lists_own_buckets(Transaction& transaction, bool is_on) {
+  if (is_on && transaction.state().feature_level() < feature::kOwnBucketListing)
+    return make_error(
+        ErrorCode::Conflict,
+        "--list-own-buckets requires feature level 23; see `predastore cluster set --upgrade`");
+  pb::AccessRecord stored = transaction.state().find(records::kOptions)->stored;
+  stored.mutable_options()->set_lists_own_buckets(is_on);
+  PREDA_CHECK(transaction.put(std::move(stored)));
+  return {};
+}
+
 }  // namespace predastore::access

@@ -30,5 +30,6 @@ Result<void> set_account_limits(Transaction& transaction, std::string_view id_or
 Result<void> set_public_access_block(Transaction& transaction, std::string_view account,
                                      const std::string& document);
 Result<void> set_options(Transaction& transaction, AccessOptions options);
+Result<void> set_lists_own_buckets(Transaction& transaction, bool is_on);
 
 }  // namespace predastore::access
