@@ -199,6 +199,7 @@ class PooledMachine(unittest.TestCase):
         self.check_shared_domain()
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
         machine.wait_for_status(lambda status: status.get("feature_level", 0) > 22)
+        self.assertFalse(machine.report("cluster show")["list_own_buckets"])
         self.check_pools()
         self.check_secrets_and_objects()
 

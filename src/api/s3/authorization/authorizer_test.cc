@@ -345,6 +345,20 @@ TEST_F(Authorization, cluster_options_open_new_buckets_and_filter_listings) {
   EXPECT_EQ(status(anonymous_, "GET", "/"), 403U);
 }
 
+TEST_F(Authorization, a_new_cluster_lists_only_the_buckets_of_a_limited_key) {
+  ASSERT_EQ(code("PUT", "/hidden"), "200 ");
+  const std::string lists = statement("Allow", "s3:ListBucket", "bucket");
+  for (const std::string& grant : {lists, statement("Allow", "s3:GetBucketLocation", "bucket")}) {
+    const auto listing = send_as(add_user(grant), "GET", "/");
+    EXPECT_EQ(listing.at("Buckets/Bucket/Name"), "bucket");
+    EXPECT_THAT(listing.body, Not(HasSubstr("hidden")));
+  }
+  const auto denied = add_user(lists + "," + statement("Deny", "s3:ListAllMyBuckets", "*"));
+  EXPECT_EQ(status(denied, "GET", "/"), 403U);
+  EXPECT_EQ(status(add_user(statement("Allow", "s3:Get*", "*")), "GET", "/"), 403U);
+  EXPECT_EQ(status(anonymous_, "GET", "/"), 403U);
+}
+
 TEST_F(Authorization, a_decided_request_reports_its_client_and_checks) {
   std::string seen;
   GatewayOptions options;

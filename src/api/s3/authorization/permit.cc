@@ -330,10 +330,12 @@ bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefi
          decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
 }
 
-// A key for one prefix, or only for uploads, cannot list the top level of its bucket.
+// A key for one prefix, or only for uploads, cannot list the top level of its bucket, but may
+// locate it. A grant on all buckets, such as s3:Get*, does not reveal their names.
 bool Permit::may_see(const access::BucketAccess& listed) {
-  return may_list(listed, "") ||
-         (state_->lists_own_buckets() && decide({"s3:GetBucketLocation", listed}, {}).is_allowed());
+  if (may_list(listed, "")) return true;
+  return state_->lists_own_buckets() && decide({"s3:GetBucketLocation", listed}, {}).is_allowed() &&
+         !decide({"s3:GetBucketLocation", *bucket_}, {}).is_allowed();
 }
 
 S3Result<void> Permit::check_empty_bucket_list() {
