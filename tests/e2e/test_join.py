@@ -101,7 +101,7 @@ class Join(Growing):
         path = self.cluster.base / "n9.token"
         self.token(9, "--out", path)
         self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o600)
-        again = self.token(9, "--out", self.cluster.base / "twice.token", check=False)
+        again = self.token(3, "--out", self.cluster.base / "twice.token", check=False)
         self.assert_refused(again, "node of that name")
         self.assertFalse((self.cluster.base / "twice.token").exists())
         self.assertEqual(self.names()["n9"], "active")

@@ -104,7 +104,7 @@ class Service(unittest.TestCase):
         config = shell.config.read_text()
         original = "/etc/letsencrypt/live/s3.example.com/privkey.pem"
         shell.config.write_text(config.replace("s3.key", original))
-        self.assertIn(f"predastore cannot read {original}", shell.run(validate))
+        self.assertIn(f"predastore cannot read {original}", shell.run(validate.commands, (3,)))
         shell.config.write_text(config)
         self.assertNotIn("warning", shell.run(validate))
         for step in (*restart, check):

@@ -138,6 +138,7 @@ class Package(unittest.TestCase):
         self.assertGreater(defaults.count("\n") - len(re.findall(r"(?m)^#", defaults)), example.count("\n") - len(re.findall(r"(?m)^#", example)))
         for text in (example, defaults):
             (settings / "predastore.toml").write_text(text)
+            self.inside("chown", "-R", "predastore", "/etc/predastore")
             self.assertIn("good", self.inside("predastore", "config", "check", "/etc/predastore/predastore.toml"))
 
     def test_the_manual_and_the_completion_know_the_commands(self):

@@ -74,6 +74,15 @@ TEST_F(MutesTest, a_named_node_can_be_muted_before_it_stops) {
   EXPECT_EQ(status().muted.at(0).resource, "n3");
 }
 
+TEST_F(MutesTest, planned_work_is_muted_before_the_node_stops) {
+  EXPECT_FALSE(mute("node_down"));
+  EXPECT_FALSE(mute("node_down", "n9"));
+  ASSERT_TRUE(mute("node_down", "n3"));
+  report_.nodes[2].is_up = false;
+  EXPECT_EQ(status().muted.at(0).resource, "n3");
+  EXPECT_EQ(status().state, "degraded");
+}
+
 TEST_F(MutesTest, invalid_requests_are_explained) {
   add_lag("a");
   EXPECT_THAT(mute("lga").error().detail, ::testing::HasSubstr("Choose from: lag a"));

@@ -99,6 +99,12 @@ TEST(StatusText, shows_the_standby_role_and_nodes_behind_a_broken_link) {
   EXPECT_THAT(text, HasSubstr("NO LINK"));
 }
 
+TEST(StatusText, a_single_node_states_its_tolerance_once) {
+  EXPECT_THAT(status_text(R"({"readable":true,"rs":"2+1","nodes":[{"name":"n1"}],)"
+                          R"("may_fail":"any 1 drive; no node"})"),
+              HasSubstr("readable (2+1)\nsurvives the loss of any 1 drive\nraft"));
+}
+
 TEST(StatusText, the_number_of_objects_is_unknown_without_a_quorum) {
   EXPECT_THAT(status_text(R"({"state":"unavailable","readable":false,"ring_epoch":0})"),
               HasSubstr("data     unknown"));
