@@ -128,7 +128,7 @@ class Tasks(StorageTest):
         expect(dialog).to_contain_text("start with a slash. A prefix has no wildcards")
         review(page, "lifecycle-tags")
         words = shlex.split(dialog.locator("pre").text_content().replace(bucket, twin))
-        self.assertEqual(words[:4], ["predastore", "bucket", "lifecycle", "create"])
+        self.assertEqual(words[:3], ["predastore", "lifecycle", "create"])
         self.cluster.run(*words[1:], "--dir", self.cluster.dir)
         button(dialog, "Save rule").click()
         confirm(page, "Save and delete")

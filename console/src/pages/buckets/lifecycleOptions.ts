@@ -1,4 +1,4 @@
-// A lifecycle rule as the admin API and `predastore bucket lifecycle` express it.
+// A lifecycle rule as the admin API and `predastore lifecycle` express it.
 import type { Schema } from "../../api/client";
 import type { Words } from "../../lib/shell";
 import type { LifecycleRule, Transition } from "../../s3/settings";
@@ -46,14 +46,7 @@ function changedFlags(before: Options, after: Options): Words {
 
 /** The commands that add, change or delete one rule, if they can express it. */
 export function ruleCommands(bucket: string, before?: LifecycleRule, after?: LifecycleRule): Words[] | undefined {
-  const command = (verb: string, { ID = "RULE" }: LifecycleRule) => [
-    "predastore",
-    "bucket",
-    "lifecycle",
-    verb,
-    bucket,
-    ID,
-  ];
+  const command = (verb: string, { ID = "RULE" }: LifecycleRule) => ["predastore", "lifecycle", verb, bucket, ID];
   const removal = before ? [command("rm", before)] : [];
   if (!after) return removal;
   const [old, next] = [before && optionsOf(before), optionsOf(after)];
