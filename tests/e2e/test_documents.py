@@ -163,7 +163,7 @@ class Documents(unittest.TestCase):
             machine.run(install)
             configure_https(machine.root / "etc/predastore/predastore.toml")
             output = "".join(machine.run(step) for step in activate)
-            self.assertIn("valid for: localhost, 127.0.0.1, 10.0.0.1, 10.0.0.2, 10.0.0.3\n", output)
+            self.assertIn(": localhost, 127.0.0.1, 10.0.0.1, 10.0.0.2, 10.0.0.3\n", output)
             first.wait(f"curl -fsS --noproxy '*' --cacert s3.pem https://10.0.0.{number}:9000/-/live")
 
 

@@ -34,7 +34,6 @@
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "crypto/holder.h"
-#include "crypto/host_names.h"
 #include "crypto/key_files.h"
 #include "drives/mount_points.h"
 #include "drives/unmounted_drive.h"
@@ -232,20 +231,6 @@ std::vector<std::string> check_access_of_service(const node::Config& config) {
   return denied;
 }
 
-// Only the operator knows which names the clients use.
-void print_https_names(const node::Config& config) {
-  if (config.s3_tls_certificate_file.empty()) return;
-  const auto pem = node::load_text(config.s3_tls_certificate_file);
-  if (!pem) return;
-  const auto names = crypto::host_names_of(*pem);
-  if (!names) return;
-  if (names->empty()) {
-    fmt::print("the HTTPS certificate has no subjectAltName, so most clients reject it\n");
-  } else {
-    fmt::print("the HTTPS certificate is valid for: {}\n", fmt::join(*names, ", "));
-  }
-}
-
 std::string advertised_s3_host(const node::Config& config) {
   const auto own = std::ranges::find(config.nodes, config.node_id, &node::NodeEntry::id);
   return std::string{host_part(own == config.nodes.end() ? config.s3_address : own->s3_address)};
@@ -300,7 +285,6 @@ int config_check(const std::string& named_file, const std::string& directory, bo
   for (const std::string& warning : warnings)
     fmt::print(stderr, "{}: warning: {}\n", config_file, warning);
   if (!errors.empty()) return kExitConfig;
-  print_https_names(*check.config);
   fmt::print("{}: good\n", config_file);
   return kExitOk;
 }

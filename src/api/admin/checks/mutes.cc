@@ -50,11 +50,6 @@ Result<void> Mutes::add(const api::MuteRequest& request, const api::Status& stat
     planned.severity = "error";
     planned.resource = node.name;
   }
-  // Planned work is muted before the node stops.
-  for (const api::NodeStatus& node : status.nodes) {
-    if (request.code == "node_down" && request.resource == node.name)
-      problems.push_back({.code = request.code, .severity = "error", .resource = node.name});
-  }
   if (std::ranges::none_of(problems, [&](const auto& each) { return selects(request, each); }))
     return no_match("current problem", problems);
 

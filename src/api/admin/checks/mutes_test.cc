@@ -64,16 +64,6 @@ TEST_F(MutesTest, reduced_redundancy_stays_degraded) {
   EXPECT_EQ(status().failures_left, 0U);
 }
 
-TEST_F(MutesTest, a_named_node_can_be_muted_before_it_stops) {
-  EXPECT_FALSE(mute("node_down"));
-  EXPECT_FALSE(mute("node_down", "n9"));
-  ASSERT_TRUE(mute("node_down", "n3"));
-  EXPECT_TRUE(status().muted.empty());
-  report_.nodes[2].is_up = false;
-  EXPECT_TRUE(status().reasons.empty());
-  EXPECT_EQ(status().muted.at(0).resource, "n3");
-}
-
 TEST_F(MutesTest, planned_work_is_muted_before_the_node_stops) {
   EXPECT_FALSE(mute("node_down"));
   EXPECT_FALSE(mute("node_down", "n9"));
