@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """A page of another origin, in Chromium: it uploads and downloads by presigned URLs, and posts a form with a policy."""
 import http.server
+import shlex
+import sys
 import threading
 import unittest
 
 import harness
+import manual
 import webdriver
 from harness import MIB, wait_for
 
@@ -75,6 +78,22 @@ class InABrowser(harness.ClusterTest):
     def allow(self, bucket, **rule):
         rule = {"AllowedOrigins": [self.origin], "AllowedMethods": ["GET", "PUT", "POST"], "AllowedHeaders": ["*"], "ExposeHeaders": ["ETag"], **rule}
         self.s3.put_bucket_cors(Bucket=bucket, CORSConfiguration={"CORSRules": [rule]})
+
+    def test_the_upload_of_the_manual(self):
+        task = "guides/tasks.md", "Upload from a browser"
+        reader = manual.Reader.of_cluster(self.cluster, {"https://app.example.com": self.origin})
+        reader.follow(*task)
+        reader.values["photos"] = "avatars"
+        (client,) = manual.blocks("guides/clients.md", "Python", "python")
+        (sign,) = manual.blocks(*task, "python")
+        url = reader.run(shlex.join([sys.executable, "-c", f"{client}{sign}print(url)"])).strip()
+        (upload,) = manual.blocks(*task, "js")
+        script = f"const url = words[0], file = new File(['face'], 'a'); {upload} return 'sent';"
+        self.assertEqual(self.browser.run(script, url), "sent")
+        stored = self.s3.get_object(Bucket="avatars", Key="ann.png")
+        self.assertEqual((stored["Body"].read(), stored["ContentType"]), (b"face", "image/png"))
+        self.browser.open(self.origin.replace("127.0.0.1", "localhost"))
+        self.assertIn("Failed to fetch", self.browser.run(script, url))
 
     def test_presigned_urls(self):
         bucket, size = self.bucket(), 3 * MIB + 1

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The procedures of the manual's part "Use", on a cluster with HTTPS."""
 
+import datetime
 import re
 import shlex
 import sys
@@ -16,6 +17,7 @@ ACCESS = "guides/access.md"
 CLIENTS = "guides/clients.md"
 ENCRYPTION = "guides/encryption.md"
 SINGLE_SIGN_ON = "guides/single_sign_on.md"
+TASKS = "guides/tasks.md"
 VERSIONING = "guides/versioning.md"
 
 
@@ -77,10 +79,44 @@ class Guides(ManualTest):
         self.reader.wait(manual.Step(denied + check.commands, check.shown))
 
     def test_apply_file(self) -> None:
-        (file,) = manual.blocks("reference/iam.md", "Apply file", "toml")
-        (self.directory / "apply.toml").write_text(file)
-        self.reader.run("APP_SECRET=secret-of-the-app predastore apply apply.toml")
+        title = "Declare buckets and keys in a file"
+        (file,) = manual.blocks(TASKS, title, "toml")
+        (self.directory / "store.toml").write_text(file)
+        self.reader.env["APP_SECRET"] = secret = "secret-of-the-app"
+        preview, apply = manual.steps(TASKS, title)
+        self.assertIn("uploads", self.reader.run(preview))
+        self.assertNotIn("app-key", self.reader.run("predastore key ls"))
+        self.reader.run(apply)
         self.assertEqual(self.s3.get_bucket_versioning(Bucket="uploads")["Status"], "Enabled")
+        self.assertIn("no changes", self.reader.run(apply))
+        self.reader.env |= {"AWS_ACCESS_KEY_ID": "app-key", "AWS_SECRET_ACCESS_KEY": secret}
+        self.reader.run('aws --endpoint-url "$AWS_ENDPOINT_URL" s3 cp store.toml s3://uploads')
+
+    def test_one_folder_becomes_public(self) -> None:
+        self.put(self.bucket("shop"), "images/logo.png")
+        self.put("shop", "orders/1")
+        self.reader.env["no_proxy"] = "*"
+        self.reader.follow(TASKS, "Publish one folder")
+        self.assertEqual((self.directory / "logo.png").read_text(), "purr")
+        for path in ("shop/orders/1", "shop?prefix=images/"):
+            self.assertIn("AccessDenied", self.reader.run(f'curl -sS "$AWS_ENDPOINT_URL/{path}"'))
+
+    def test_a_bucket_policy_admits_a_user_and_limits_locks(self) -> None:
+        self.s3.create_bucket(Bucket="invoices", ObjectLockEnabledForBucket=True)
+        self.reader.run("predastore user create auditor")
+        store, check = manual.steps(TASKS, "Set a bucket policy")
+        self.reader.run(check.commands, codes=(1,))
+        self.reader.run(store)
+        self.reader.run(check)
+
+        def lock(days: int) -> None:
+            end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days)
+            retention = {"ObjectLockMode": "COMPLIANCE", "ObjectLockRetainUntilDate": end}
+            self.s3.put_object(Bucket="invoices", Key="1.pdf", Body=b"1", **retention)
+
+        lock(89)
+        with self.assertRaisesRegex(self.s3.exceptions.ClientError, "AccessDenied"):
+            lock(92)
 
     def test_single_sign_on(self) -> None:
         provider = self.enterContext(Provider())
@@ -117,9 +153,14 @@ class Guides(ManualTest):
 
     def test_lifecycle(self) -> None:
         self.put(self.bucket("logs"), "app/server.log")
-        self.reader.follow(VERSIONING, "Lifecycle rules")
+        *commands, document = manual.steps(VERSIONING, "Lifecycle rules")
+        for step in commands:
+            self.reader.run(step)
         (rule,) = self.s3.get_bucket_lifecycle_configuration(Bucket="logs")["Rules"]
         self.assertEqual(rule["Status"], "Enabled")
+        self.s3.delete_bucket_lifecycle(Bucket="logs")
+        self.reader.run(document)
+        self.assertEqual(self.s3.get_bucket_lifecycle_configuration(Bucket="logs")["Rules"], [rule])
 
     def test_webhook(self) -> None:
         # test_notification_guide.py tests the example programs.

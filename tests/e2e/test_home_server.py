@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+"""The manual's home server keeps an application's object through the loss of any one disk."""
+
+import re
+import unittest
+
+import harness
+import manual
+from lost_metadata import wait_for_recovery_point
+from manual_machines import Machines, Shell
+
+BACKUP = harness.Pattern("backup", 600 * harness.KIB).bytes()
+
+
+class HomeServer(unittest.TestCase):
+    def setUp(self) -> None:
+        self.machines = Machines(type(self))
+        self.shell = shell = Shell(self.machines, 1)
+        for number in (1, 2, 3):
+            shell.mount_disk(f"mnt/hdd{number}")
+        shell.run("chown root: /mnt/hdd?; chmod 755 /mnt/hdd?")  # As after mkfs.
+        shell.values |= {"cluster init": "cluster init --no-start", "/mnt/safe": "/mnt/backup"}
+
+    def set_up_server(self) -> None:
+        init, create, check = manual.steps("guides/tasks.md", "Set up a home server")
+        self.machines.env = dict(re.findall(r"(AWS_\w+)=(\S+)", self.shell.run(init)))
+        self.shell.serve()
+        self.shell.follow("guides/secrets.md", "The recovery secret")
+        key = re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", self.shell.run(create))
+        self.assertEqual(len(key), 2)
+        self.machines.env |= {f"AWS_{name.upper()}": value for name, value in key}
+        self.assertIn("2+1", self.shell.run(check))
+
+    def expect_backup(self) -> None:
+        self.shell.run("predastore health --wait 120")
+        stored = self.machines.boto3(1).get_object(Bucket="backups", Key="laptop")
+        self.assertEqual(stored["Body"].read(), BACKUP)
+
+    def test_the_ssd_fails_and_then_a_hard_disk(self) -> None:
+        machines, shell = self.machines, self.shell
+        self.set_up_server()
+        machines.boto3(1).put_object(Bucket="backups", Key="laptop", Body=BACKUP)
+        machines.wait_for_status(state="healthy", problems=[], drive_failures_left=1)
+        wait_for_recovery_point(machines.expect_status)
+
+        machines.kill(1)
+        shell.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
+        adopt, start = manual.steps("guides/metadata.md", "A machine was reinstalled")
+        drives = "/mnt/hdd1 /mnt/hdd2 /mnt/hdd3 --secret-file /mnt/safe/secret"
+        shell.run(adopt.commands.replace("/var/lib/predastore", drives))
+        shell.install_certificate()
+        shell.run(start)
+        self.expect_backup()
+
+        machines.wait_for_status(state="healthy", drive_failures_left=1)
+        machines.kill(1)
+        shell.run("find /mnt/hdd1 -mindepth 1 -delete")
+        machines.spawn(1)
+        self.expect_backup()
+
+
+if __name__ == "__main__":
+    harness.main()
