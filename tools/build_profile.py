@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-# Small requests get most of the time, because large ones spend theirs in libraries and in the kernel.
+# Small requests dominate, because large ones spend their time in libraries and in the kernel.
 LOADS = (
     "put --size 4KiB --concurrency 16 --duration 4s",
     "get --size 4KiB --concurrency 16 --duration 4s --objects 200",
@@ -48,18 +48,20 @@ def free_demo_port() -> int:
 def load(tree: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(dir=tree) as work:
         def run(command: str, **variables: str) -> None:
-            subprocess.run([tree / "predastore", *command.split(), "--dir", f"{work}/demo"], check=True, timeout=600,
-                           stdout=subprocess.DEVNULL, env={"PATH": os.environ["PATH"], **variables})
+            subprocess.run([tree / "predastore", *command.split(), "--dir", f"{work}/demo"],
+                           check=True, timeout=600, stdout=subprocess.DEVNULL,
+                           env={"PATH": os.environ["PATH"], **variables})
 
         run(f"demo --detach --s3-port {free_demo_port()}")
         try:
             for options in LOADS:
-                run(f"bench {options} --warm-up 0s", GCOV_PREFIX=work)  # discards the client's profile
+                run(f"bench {options} --warm-up 0s", GCOV_PREFIX=work)  # omits the client's profile
         finally:
             before = profile_times(tree)
             run("demo stop", GCOV_PREFIX=work)
     if profile_times(tree) == before:
-        sys.exit(f"build_profile: the servers wrote no profile. {tree} needs PREDASTORE_PROFILE=record, and they must exit normally.")
+        sys.exit(f"build_profile: the servers wrote no profile. {tree} needs "
+                 "PREDASTORE_PROFILE=record, and they must exit normally.")
 
 
 def profile_times(tree: pathlib.Path) -> dict[pathlib.Path, int]:
@@ -73,7 +75,7 @@ def record(tree: pathlib.Path) -> None:
     for mtu in MTUS:
         isolated = [*unshare, "sh", "-ec", f'ip link set lo up mtu {mtu}; exec "$@"', "sh"]
         if subprocess.run([*isolated, "true"], check=False).returncode != 0:
-            print("No network namespace is available. Training on the host's loopback interface.", flush=True)
+            print("No network namespace is available. Training on this host.", flush=True)
             load(tree)
             return
         print(f"Training with an MTU of {mtu}.", flush=True)
@@ -85,12 +87,14 @@ def verify(tree: pathlib.Path) -> None:
     for folder in BUSY_FOLDERS:
         objects = (tree / f"src/CMakeFiles/predastore_{folder}.dir").rglob("*.o")
         if not any(b".text.hot" in path.read_bytes() for path in objects):
-            sys.exit(f"build_profile: the folder {folder} was compiled without a profile. See the compiler's warnings.")
+            sys.exit(f"build_profile: the folder {folder} was compiled without a profile. "
+                     "See the compiler's warnings.")
 
 
 def main() -> None:
     steps = {"record": record, "load": load, "verify": verify}
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("step", choices=steps)
     parser.add_argument("tree", metavar="TREE", type=pathlib.Path)
     options = parser.parse_args()
