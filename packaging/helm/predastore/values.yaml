@@ -66,7 +66,7 @@ encryption:
     namespace: ""
     cacheSeconds: 3600
 
-# Kubernetes does not allow changes to these values after the installation.
+# The size, class and pool of a volume cannot change after the installation.
 persistence:
   size: 20Gi
   storageClass: ""  # default: the cluster's default class
@@ -76,6 +76,7 @@ persistence:
   volumes: []
   removedVolumes: []  # names of volumes that `predastore drive rm` has emptied in every pod
 
+# Allow at least 384Mi of memory for each hard disk.
 resources:
   requests:
     cpu: 250m

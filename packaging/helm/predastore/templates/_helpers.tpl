@@ -77,3 +77,10 @@ Without ingress.tlsSecret, the scheme is unknown, because a load balancer may te
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{- /* A quantity in bytes. Kubernetes rewrites quantities, for example 1024Gi as 1Ti. */}}
+{{- define "predastore.bytes" -}}
+{{- $unit := regexFind "[a-zA-Z]*$" (toString .) -}}
+{{- $factors := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 -}}
+{{- mulf (toString . | trimSuffix $unit) (get $factors $unit | default 1) | int64 -}}
+{{- end }}

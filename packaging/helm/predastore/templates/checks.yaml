@@ -16,8 +16,36 @@
   {{- end }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- if ne (len .spec.volumeClaimTemplates) (len $volumes | add1 | int) }}
+  {{- $claims := list }}
+  {{- range rest .spec.volumeClaimTemplates }}
+    {{- $claims = append $claims (trimPrefix "drive-" .metadata.name) }}
+  {{- end }}
+  {{- if ne (join "," $claims) (join "," $volumes) }}
     {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. While all pods are ready, run `kubectl delete statefulset %s --cascade=orphan`, which keeps them running. Then repeat the upgrade. If it adds a volume, delete the pods one at a time, lowest ordinal first, and wait until each is ready again." $name) }}
+  {{- end }}
+  {{- $pools := dict }}
+  {{- range (first .spec.template.spec.containers).env }}
+    {{- /* The chart's own variable precedes extraEnv. */}}
+    {{- if and (eq .name "PREDASTORE_POOLS") (not $pools) (not (has . ($.Values.extraEnv | default list))) }}
+      {{- range splitList "," (.value | default "") }}
+        {{- $item := split "=/drives/" . }}
+        {{- $_ := set $pools ($item._1 | default "") $item._0 }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- $wanted := prepend ($.Values.persistence.volumes | default list) $.Values.persistence }}
+  {{- range $index, $claim := .spec.volumeClaimTemplates }}
+    {{- $volume := index $wanted $index }}
+    {{- $size := $claim.spec.resources.requests.storage }}
+    {{- $class := $claim.spec.storageClassName | default "" }}
+    {{- $pool := get $pools ($volume.name | default "") | default "default" }}
+    {{- if ne (include "predastore.bytes" $size) (include "predastore.bytes" $volume.size) }}
+      {{- fail (printf "Kubernetes cannot change the size of the claim template %s. Keep %s in the values, and edit each pod's claim to grow its volume." $claim.metadata.name $size) }}
+    {{- else if ne $class ($volume.storageClass | default "") }}
+      {{- fail (printf "Kubernetes cannot change the storageClass of the claim template %s. Keep %q, and add a volume with the new class." $claim.metadata.name $class) }}
+    {{- else if ne $pool ($volume.pool | default "default") }}
+      {{- fail (printf "the volume %s cannot change its pool. Keep %q, and add a volume in the new pool." $claim.metadata.name $pool) }}
+    {{- end }}
   {{- end }}
   {{- if lt $replicas (int .spec.replicas) }}
     {{- if lt $replicas 3 }}
