@@ -8,6 +8,39 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 INTERNALS = "internals/README.md"
 RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([^):#]+)(#[^)]*)?\)")
+# What changes in the pages when a release has been published.
+DOWNLOAD = "Download the files of a [release]({downloads})."
+PUBLISHED = {
+    "guides/install.md": {"No download has been published yet.": DOWNLOAD},
+    "guides/limits.md": {" No download has been published yet.": ""},
+    "guides/containers.md": {
+        "No public image exists yet. Load one": "Pull `{image}:{version}`, or load the image",
+        "localhost/predastore": "{image}"},
+    "guides/kubernetes.md": {
+        "[Build the image](containers.md#build-the-image), and push it as":
+            "Check that the cluster can pull",
+        "REGISTRY/predastore": "{image}",
+        "store packaging/helm/predastore": "store {chart}",
+        "values packaging/helm/predastore": "values {chart}"},
+    "guides/test_server.md": {
+        "Nothing is published yet:": f"{DOWNLOAD} In a clone,",
+        "build/predastore-*.whl": "predastore-*.whl",
+        "REGISTRY/predastore": "{image}:{version}"},
+}
+
+
+def with_published_names(markdown: str, page: str) -> str:
+    downloads = os.environ.get("PREDASTORE_DOWNLOAD_URL")
+    image = os.environ.get("PREDASTORE_IMAGE", "").lower()
+    version, = re.findall(r"predastore VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())
+    chart = f"oci://{image.rpartition('/')[0]}/charts/predastore --version {version}"
+    for text, template in PUBLISHED.get(page, {}).items():
+        if text not in markdown:
+            raise ValueError(f'{page} lacks "{text}". Update PUBLISHED in tools/site/hooks.py.')
+        if downloads and image:
+            markdown = markdown.replace(text, template.format(
+                downloads=downloads, image=image, version=version, chart=chart))
+    return markdown
 
 
 def menu_of(index: str) -> list[object]:
@@ -39,7 +72,7 @@ def on_page_markdown(markdown: str, **context: Any) -> str:
             return link[1]
         return f"[{link[1]}]({sources}/{target.relative_to(ROOT)}{link[3] or ''})"
 
-    return RELATIVE_LINK.sub(redirect, markdown)
+    return RELATIVE_LINK.sub(redirect, with_published_names(markdown, context["page"].file.src_uri))
 
 
 def on_post_page(output: str, **_context: Any) -> str:
