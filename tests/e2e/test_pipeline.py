@@ -160,6 +160,20 @@ class Verdicts(PipelineTest):
         self.assertIn("0 passed, 0 failed, 1 skipped", self.output)
         self.script("test", "--repeat", "1", "sample/e2e")
 
+    def test_a_release_rejects_the_skips_that_block_it(self):
+        self.write("tests/allowed_skips.toml",
+                   '[[skip]]\ntests = ["*"]\nreason = "no cgroup"\nblocks_release = true')
+        self.run_sample("self.skipTest('later')", code=0)
+        self.environment["PREDASTORE_STRICT_SKIPS"] = "1"
+        self.script("test", "--all", code=1)
+
+    def test_jobs_run_the_program_of_a_given_release(self):
+        self.write("build/top/bin/predastore", "released")
+        subprocess.run(["tar", "-czf", "predastore-1-linux-amd64.tar.gz", "top"],
+                       cwd=self.root / "build", check=True)
+        self.environment["PREDASTORE_RELEASE"] = "build"
+        self.run_sample("self.assertEqual(harness.BINARY.read_text(), 'released')", code=0)
+
     def test_lost_data_fails_a_job_that_ignores_the_exit_code(self):
         self.run_sample("raise outcomes.DataLoss('gone')", code=1)
         path = self.root / "sample.py"

@@ -24,6 +24,16 @@ KEPT_VARIABLES = ("PREDASTORE_KEEP", "PREDASTORE_THREADS", "PREDASTORE_RELEASE",
                   "PREDASTORE_SCREENSHOTS")
 
 
+def unpack_program(release: str, target: pathlib.Path) -> str:
+    archives = list(pathlib.Path(release).glob("predastore-*-linux-*.tar.gz"))
+    if len(archives) != 1:
+        raise UsageError(f"PREDASTORE_RELEASE: {release} must have one archive of scripts/release")
+    shutil.rmtree(target, ignore_errors=True)
+    target.mkdir()
+    subprocess.run(["tar", "-xf", archives[0], "-C", target, "--strip-components=1"], check=True)
+    return os.path.abspath(target / "bin/predastore")
+
+
 def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
     borrowed = directory / "bin"
     shutil.rmtree(borrowed, ignore_errors=True)
@@ -33,6 +43,9 @@ def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
             (borrowed / name).symlink_to(os.path.abspath(program))
     inherited = {name: value for name, value in os.environ.items()
                  if name in KEPT_VARIABLES or not name.startswith(REMOVED_PREFIXES)}
+    if release := inherited.get("PREDASTORE_RELEASE"):
+        inherited["PREDASTORE_RELEASE"] = os.path.abspath(release)
+        inherited["PREDASTORE_PROGRAM"] = unpack_program(release, directory / "released")
     return inherited | {"PATH": f"{SYSTEM_PATH}:{borrowed}", "TEST_SEED": str(seed),
                         "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
 

@@ -5,6 +5,7 @@ GoogleTest writes reports in its own format, and end-to-end tests through tests/
 import dataclasses
 import fnmatch
 import json
+import os
 import pathlib
 from typing import Any
 
@@ -47,6 +48,8 @@ def read_report(path: pathlib.Path) -> Report:
 class Judge:
     def __init__(self, root: pathlib.Path) -> None:
         self.allowed: list[dict[str, Any]] = load_toml(root, ALLOWED_SKIPS).get("skip", [])
+        if os.environ.get("PREDASTORE_STRICT_SKIPS"):
+            self.allowed = [entry for entry in self.allowed if not entry.get("blocks_release")]
 
     def judge(self, job: Job, exit_code: int, directory: pathlib.Path) -> Result:
         # A test that kills servers may not notice that one of them had already crashed.
