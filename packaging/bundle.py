@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 from urllib.parse import quote
 
@@ -21,8 +22,12 @@ RUNTIME_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
 OPENSSL_LIBRARIES = ("libcrypto.so.3", "libssl.so.3")
 KAFKA_LIBRARIES = ("librdkafka.so.1", "libsasl2.so.3")
 # Header-only or statically linked.
-COMPILED_IN = ("libboost1.83-dev", "libboost-url1.83-dev", "libcli11-dev", "libjemalloc-dev",
-               "libprotobuf-dev", "librocksdb-dev", "libtomlplusplus-dev")
+COMPILED_IN = ("libcli11-dev", "libjemalloc-dev", "libprotobuf-dev", "libtomlplusplus-dev")
+# The same, unless the build used this library of tools/install_libraries.py.
+UNLESS_PINNED = {"libboost1.83-dev": "boost", "libboost-url1.83-dev": "boost",
+                 "librocksdb-dev": "rocksdb"}
+SPDX_TABLE = tomllib.loads((Path(__file__).parent / "licences/spdx.toml").read_text())
+SPDX = {name: expression for expression, names in SPDX_TABLE.items() for name in names}
 # The npm packages in the console's bundle, and their files in licences/.
 CONSOLE_PACKAGES = {"preact": "preact", "uplot": "uplot", "@fontsource-variable/inter": "inter"}
 COMMON_LICENCES = Path("/usr/share/common-licenses")
@@ -31,11 +36,11 @@ NOTICE = """\
 Predastore includes the components below. Each has a file with its licence in this directory.
 The texts that those files cite from /usr/share/common-licenses are in common/.
 
-Their code is unmodified. The sources of every Debian version are at https://snapshot.debian.org,
-those of GCC at https://gcc.gnu.org, and those of OpenSSL at https://openssl-library.org. Libraries
-under the LGPL are linked dynamically: you may replace them in lib/predastore. If you redistribute
-this build, the LGPL and the GPL require you to provide or offer the sources of the components under
-those licences.
+A published release has the file predastore-VERSION-sources-ARCHITECTURE.tar for the components
+under the GPL, the LGPL and the MPL. If you redistribute this build, those licences require you to
+provide or offer their sources. The sources of every Debian version are also at
+https://snapshot.debian.org, and those of GCC at https://ftp.gnu.org/gnu/gcc. Libraries under the
+LGPL are linked dynamically: you may replace them in lib/predastore.
 
 """
 
@@ -47,6 +52,7 @@ class Component:
     source: str
     licence: Path
     package_url: str
+    spdx: str  # empty if it is unknown, which audit.py rejects
 
 
 def output(*command: str | Path) -> str:
@@ -93,7 +99,7 @@ def debian_components(packages: list[str]) -> set[Component]:
     return {Component(name, version, f"Debian {source} {source_version}",
                       Path("/usr/share/doc", name, "copyright"),
                       f"pkg:deb/debian/{quote(name)}@{quote(version)}"
-                      f"?distro=debian-{release}&upstream={quote(source)}")
+                      f"?distro=debian-{release}&upstream={quote(source)}", SPDX.get(source, ""))
             for name, version, source, source_version in map(str.split, rows.splitlines())}
 
 
@@ -101,7 +107,16 @@ def conda_component(prefix: Path, name: str, project: str, licence: Path) -> Com
     record = json.loads(next(prefix.glob(f"conda-meta/{name}-[0-9]*.json")).read_text())
     return Component(name, record["version"], f"{project}, conda-forge build {record['build']}",
                      licence, f"pkg:conda/{name}@{record['version']}?build={record['build']}"
-                     "&channel=conda-forge")
+                     "&channel=conda-forge", record["license"])
+
+
+def compiled_components(manifest: Path) -> set[Component]:
+    pinned = json.loads(manifest.read_text())
+    names = {each["name"] for each in pinned}
+    packages = [package for package, name in UNLESS_PINNED.items() if name not in names]
+    return debian_components([*COMPILED_IN, *packages]) | {
+        Component(each["name"], each["version"], each["source"], Path(each["licence"]),
+                  each["purl"], each["spdx"]) for each in pinned}
 
 
 def conda_libraries(runtime: Path | None, openssl: Path | None,
@@ -135,7 +150,7 @@ def console_components() -> set[Component]:
     here = Path(__file__).parent
     versions = json.loads((here.parent / "console/package.json").read_text())["dependencies"]
     return {Component(name, versions[package], f"npm package {package}", here / "licences" / name,
-                      f"pkg:npm/{quote(package)}@{versions[package]}")
+                      f"pkg:npm/{quote(package)}@{versions[package]}", SPDX[name])
             for package, name in CONSOLE_PACKAGES.items()}
 
 
@@ -166,7 +181,8 @@ def write_sbom(file: Path, version: str, components: set[Component]) -> None:
     program = {"type": "application", "name": "predastore", "version": version,
                "licenses": [{"license": {"id": "Apache-2.0"}}]}
     libraries = [{"type": "library", "name": each.name, "version": each.version,
-                  "description": each.source, "purl": each.package_url}
+                  "description": each.source, "purl": each.package_url,
+                  "licenses": [{"expression": each.spdx}] if each.spdx else []}
                  for each in sorted(components)]
     sbom = {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
             "metadata": {"component": program}, "components": libraries}
@@ -212,6 +228,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--version", required=True, help="the version of the program")
     parser.add_argument("--triplet", required=True, help="for example x86_64-linux-gnu")
     parser.add_argument("--rpath", required=True, help="the path of lib/predastore at run time")
+    parser.add_argument("--libraries", type=Path, required=True, help="the build's libraries.json")
     kind = parser.add_mutually_exclusive_group()
     kind.add_argument("--runtime", type=Path,
                       help="take the C++ runtime from this conda prefix, and enforce glibc 2.34")
@@ -246,13 +263,14 @@ def main() -> None:
     # Unlike RUNPATH, RPATH also applies to indirect dependencies.
     output("patchelf", "--force-rpath", "--set-rpath", options.rpath, program)
 
-    packages = [*COMPILED_IN, *owning_packages([lib for lib in bundled if lib.parent == system])]
+    packages = owning_packages([lib for lib in bundled if lib.parent == system])
     if options.root:
         add_system_files(options.root, program, glibc)
         packages += ["libc6", "ca-certificates"]
         if options.tools:
             packages += add_tools(options.root, system, options.tools)
     components |= debian_components(packages) | console_components()
+    components |= compiled_components(options.libraries)
     licences = options.tree / "share/doc/predastore/licences"
     write_licences(licences, components)
     write_sbom(licences / "sbom.cdx.json", options.version, components)

@@ -55,20 +55,44 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
+          micromamba-version: 2.9.0-0
           init-shell: none
-      - run: scripts/release
+      - run: scripts/release --upgrade
+      - run: scripts/release_check
       - run: scripts/test
+        env:
+          PREDASTORE_RELEASE: build/dist
+      # Each profile results in other addresses, so a later build cannot explain a crash report.
+      - uses: actions/upload-artifact@v4
+        with:
+          name: symbols-${{ matrix.architecture }}
+          path: build/profiled/predastore
       - uses: actions/upload-artifact@v4
         with:
           name: dist-${{ matrix.architecture }}
           path: build/dist
           if-no-files-found: error
 
+  rehearse:
+    needs: build
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: dist-*
+          path: build
+      - run: scripts/publish collect build/all build/dist-*
+      - run: scripts/publish wheels build/wheels build/all
+      - run: scripts/publish rehearse build/all
+
   publish:
     if: github.event_name == 'push'
-    needs: [test, build, site]
+    needs: [test, rehearse, site]
     runs-on: ubuntu-24.04
     permissions:
       attestations: write
@@ -88,11 +112,7 @@ jobs:
           path: build
       - run: scripts/publish unreleased
       - run: scripts/publish collect build/dist build/dist-amd64 build/dist-arm64
-      - uses: docker/login-action@v3
-        with:
-          registry: ghcr.io
-          username: ${{ github.actor }}
-          password: ${{ github.token }}
+      - run: scripts/publish login
       - run: scripts/publish registry build/dist >build/digests
       - name: Attest the files
         uses: actions/attest-build-provenance@v3
@@ -122,7 +142,7 @@ jobs:
           pattern: dist-*
           path: build
       - run: scripts/publish wheels build/wheels build/dist-amd64 build/dist-arm64
-      - uses: pypa/gh-action-pypi-publish@release/v1
+      - uses: pypa/gh-action-pypi-publish@ed0c53931b1dc9bd32cbe73a98c7f6766f8a527e # v1.13.0
         with:
           packages-dir: build/wheels
 
@@ -135,6 +155,7 @@ jobs:
           persist-credentials: false
       - run: scripts/site
         env:
+          PREDASTORE_DOWNLOAD_URL: ${{ github.server_url }}/${{ github.repository }}/releases
           PREDASTORE_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
       - uses: actions/upload-pages-artifact@v4
         with:

@@ -40,8 +40,9 @@ jobs:
         with:
           fetch-depth: 0 # the linter and the upgrade tests need earlier commits
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
+          micromamba-version: 2.9.0-0
           init-shell: none
       - uses: actions/cache/restore@v4
         with:
@@ -52,6 +53,8 @@ jobs:
         run: .ci/run
       - if: inputs.extended
         run: scripts/test required extended
+        env:
+          PREDASTORE_STRICT_SKIPS: 1
       - if: inputs.soak_part
         run: scripts/soak --part "$SOAK_PART"
         env:

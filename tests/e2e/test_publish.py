@@ -38,7 +38,7 @@ class Publish(unittest.TestCase):
         with outcomes.setup("download the registry"):
             output("sh", "-ec", "apt-get -qq download docker-registry; dpkg-deb -x *.deb .",
                    cwd=cls.base)
-        os.environ.update(PATH=":".join([*tools, os.environ["PATH"]]),
+        os.environ.update(PATH=":".join([*tools, os.environ["PATH"], f"{cls.base}/usr/bin"]),
                           PREDASTORE_IMAGE=f"{REGISTRY}/Owner/Store",
                           SSL_CERT_FILE=str(cls.base / "registry.pem"))
         harness.enter_ethernet()
@@ -85,6 +85,7 @@ class Publish(unittest.TestCase):
                    "--storage-driver=vfs", "build", "--format=docker", "--isolation=chroot",
                    "--arch", architecture, f"--tag=docker-archive:{archive}:localhost/p", context)
         (out / f"predastore-{self.version}-{architecture}.whl").touch()
+        (out / f"predastore-{self.version}-sources-{architecture}.tar").touch()
         output("sh", "-c", "sha256sum predastore* >SHA256SUMS", cwd=out)
         return out
 
@@ -97,6 +98,10 @@ class Publish(unittest.TestCase):
         for command in commands:
             self.assertNotRegex(command, r"[\n;|&]|\$\{\{")
             self.assertTrue(shutil.which(harness.ROOT / command.split()[0]), command)
+
+    def test_the_actions_of_third_parties_are_pinned(self):
+        for file in WORKFLOWS:
+            self.assertNotRegex(file.read_text(), r"uses: (?!actions/|\./|\S+@[0-9a-f]{40} )")
 
     def test_a_release_needs_the_right_tag_and_a_maintainer(self):
         self.publish("check", f"v{self.version}", PREDASTORE_MAINTAINER="Test <a@b.invalid>")
@@ -124,6 +129,9 @@ class Publish(unittest.TestCase):
         for words in (("collect", damaged / "out"), ("wheels", damaged / "out"), ("registry",)):
             with self.assertRaisesRegex(AssertionError, "does not match its SHA256SUMS"):
                 self.publish(*words, damaged)
+        output("sh", "-c", "sha256sum pre* >SHA256SUMS", cwd=damaged)
+        with self.assertRaisesRegex(AssertionError, "lacks the sources"):
+            self.publish("collect", damaged / "out", damaged)
         self.assertFalse((damaged / "out").exists())
 
     def test_the_registry_gets_the_chart_and_both_images_for_both_architectures(self):
@@ -134,6 +142,8 @@ class Publish(unittest.TestCase):
         self.assertEqual([path.suffix for path in (self.base / "wheels").iterdir()], [".whl"] * 2)
         with self.assertRaisesRegex(AssertionError, "the chart does not use the image"):
             self.publish("registry", files, PREDASTORE_IMAGE=f"{REGISTRY}/owner/other")
+        self.assertEqual(len(self.publish("rehearse", files).splitlines()), 3)
+        self.assertEqual(json.loads(self.fetch("_catalog")), {"repositories": []})
         pushed = self.publish("registry", files).splitlines()
         self.assertEqual(len(pushed), 3)
         for digest, name in map(str.split, pushed):

@@ -65,21 +65,34 @@ class Release(unittest.TestCase):
     def test_every_artefact_has_a_checksum(self):
         checked = output("sha256sum", "--check", "SHA256SUMS", cwd=self.release)
         self.assertCountEqual(
-            [line.split(":")[0] for line in checked.splitlines()],
+            [line.split(":")[0] for line in checked.splitlines() if "-sources-" not in line],
             [self.artefact(each).name for each in
              ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz", "*.whl",
               "*.packages.cdx.json", "*.image.cdx.json", "*.minio.cdx.json")])
+
+    def test_every_package_and_image_stores_and_returns_an_object(self):
+        printed = output(containers.SCRIPTS / "release_check", self.release)
+        self.assertEqual(printed.count("stored and returned an object"), 6, printed)
+
+    def test_a_library_that_only_the_build_machine_has_is_noticed(self):
+        archive, broken = self.artefact("*-linux-*"), self.base / "broken"
+        broken.mkdir()
+        output("sh", "-ec", 'zcat "$0" | tar --delete --wildcards "*/liblz4.so.1" >"$1"; '
+               'sha256sum "$1" >SHA256SUMS', archive, archive.name, cwd=broken)
+        with self.assertRaisesRegex(AssertionError, r"liblz4.*\n.*not bundled"):
+            output(containers.SCRIPTS / "release_check", broken)
 
     def test_each_sbom_lists_the_contents_of_its_artefact(self):
         def names(kind):
             components = json.loads(self.artefact(f"*.{kind}.cdx.json").read_text())["components"]
             for each in components:
-                self.assertRegex(each["purl"], r"^pkg:(deb|conda|npm)/[^@ ]+@\d")
-            return {each["name"] for each in components} & {"librocksdb-dev", "libc6", "bash"}
+                self.assertRegex(each["purl"], r"^pkg:(deb|conda|generic|npm)/[^@ ]+@\d")
+                self.assertTrue(each["licenses"], each)
+            return {each["name"] for each in components} & {"rocksdb", "libc6", "bash"}
 
-        self.assertEqual(names("packages"), {"librocksdb-dev"})
-        self.assertEqual(names("image"), {"librocksdb-dev", "libc6"})
-        self.assertEqual(names("minio"), {"librocksdb-dev", "libc6", "bash"})
+        self.assertEqual(names("packages"), {"rocksdb"})
+        self.assertEqual(names("image"), {"rocksdb", "libc6"})
+        self.assertEqual(names("minio"), {"rocksdb", "libc6", "bash"})
 
     def test_the_archive_needs_only_glibc_2_34(self):
         root = self.base / "chroot"
@@ -104,8 +117,10 @@ class Release(unittest.TestCase):
 
         self.check_openssl(root / "opt")
         licences = root / "opt/share/doc/predastore/licences"
-        listed = re.findall(r"(?m)^(lib\S+|openssl) +\d", (licences / "README").read_text())
-        self.assertLessEqual({"openssl", "libgnutls30", "libstdcxx", "librocksdb-dev"}, set(listed))
+        listed = re.findall(r"(?m)^(lib\S+|openssl|boost|ngtcp2|rocksdb) +\d",
+                            (licences / "README").read_text())
+        self.assertLessEqual({"openssl", "libgnutls30", "libstdcxx", "boost", "ngtcp2", "rocksdb"},
+                             set(listed))
         self.assertIn("librdkafka", listed)  # Debian's is librdkafka1
         self.assertLessEqual({"libgfshare2", "libhighwayhash0", "libhiredis0.14", "libmpack0"},
                              set(listed))

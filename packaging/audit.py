@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+"""Reject outdated components of a release, and archive the sources that their licences require.
+
+It reads Debian's current indexes into a temporary directory, so it needs no root.
+"""
+import argparse
+import dataclasses
+import json
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
+README = """\
+These are the sources of the bundled components under the GPL, the LGPL and the MPL.
+
+debian/  Debian's source packages. Unpack one with `dpkg-source --extract FILE.dsc`.
+conda/   conda-forge's recipes and patches for the GCC runtime. They apply to the GCC release at
+         https://ftp.gnu.org/gnu/gcc, whose address and checksum are in each recipe.
+"""
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class Source:
+    kind: str  # the type of the package URL
+    name: str
+    version: str
+    spdx: str
+
+
+def output(*command: str | Path, cwd: Path | None = None) -> str:
+    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        sys.exit(f"audit: {command[0]} failed:\n{(done.stdout + done.stderr)[-3000:]}")
+    return done.stdout
+
+
+def read_sources(sbom: Path) -> Iterator[Source]:
+    for each in json.loads(sbom.read_text())["components"]:
+        kind = each["purl"].removeprefix("pkg:").split("/")[0]
+        name, version = each["name"], each["version"]
+        if kind == "deb":
+            _, name, version = each["description"].split()
+        yield Source(kind, name, version, "".join(one["expression"] for one in each["licenses"]))
+
+
+def system_sources_list() -> str:
+    """The source suites of this Debian release, at the mirrors that apt has used."""
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    targets = output("apt-get", "indextargets", "--format", "$(REPO_URI) $(CODENAME)",
+                     "Created-By: Packages", "Origin: Debian", "Component: main")
+    suites = set(re.findall(rf"(?m)^\S+ {release}(?:-updates|-security)?$", targets))
+    if not any(suite.endswith("-security") for suite in suites):
+        sys.exit(f"audit: apt has no index of {release}-security. Add that suite to its sources "
+                 "if it is missing, and run `apt-get update`.")
+    return "".join(f"deb-src [signed-by={KEYRING}] {suite} main\n" for suite in sorted(suites))
+
+
+def fetch_indexes(sources_list: str, work: Path) -> list[str]:
+    """Returns the options with which apt uses them."""
+    (work / "lists/partial").mkdir(parents=True)
+    (work / "sources.list").write_text(sources_list)
+    options = [f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-",
+               f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}",
+               "-oAcquire::GzipIndexes=false"]
+    output("apt-get", *options, "--error-on=any", "update")
+    return options
+
+
+def is_newer(version: str, than: str) -> bool:
+    command = ["dpkg", "--compare-versions", version, "gt", than]
+    return subprocess.run(command, check=False).returncode == 0
+
+
+def outdated_in_debian(sources: list[Source], apt: list[str]) -> Iterator[str]:
+    records = output("apt-cache", *apt, "--only-source", "showsrc", *(s.name for s in sources))
+    offered = re.findall(r"(?ms)^Package: (\S+)$.*?^Version: (\S+)$", records)
+    for source in sources:
+        versions = [version for name, version in offered if name == source.name]
+        if newer := [version for version in versions if is_newer(version, source.version)]:
+            yield (f"{source.name} {source.version} is outdated: Debian has {newer[-1]}. "
+                   "Run scripts/release with --upgrade.")
+        elif source.version not in versions:
+            yield (f"{source.name} {source.version} is not part of this Debian release. "
+                   "Build on a system without packages from other suites.")
+
+
+def outdated_in_conda(sources: list[Source], work: Path) -> Iterator[str]:
+    """Only a patch release counts: a new minor version needs a maintainer's decision."""
+    for source in sources:
+        series = ".".join(source.version.split(".")[:2])
+        plan = output("micromamba", "create", "--dry-run", "--json", "--yes", "--no-deps",
+                      "--override-channels", "--channel=conda-forge", "--prefix", work / "conda",
+                      f"{source.name}={series}")
+        newest, = (each["version"] for each in json.loads(plan)["actions"]["LINK"])
+        if is_newer(newest, source.version):
+            yield (f"{source.name} {source.version} is outdated: conda-forge has {newest}. "
+                   "Update the pin in tools/conda_prefix or tools/install_libraries.py.")
+
+
+def unpinned(manifest: Path) -> Iterator[str]:
+    is_pinned = {"ngtcp2": False, "rocksdb": False}
+    is_pinned |= {each["name"]: each["pinned"] for each in json.loads(manifest.read_text())}
+    for name in (name for name in is_pinned if not is_pinned[name]):
+        yield (f"the program lacks the {name} that tools/install_libraries.py pins. Check that "
+               "version's availability, run scripts/install_dependencies, and build again.")
+
+
+def conda_recipe(source: Source) -> Path:
+    for record in ROOT.glob(f"build/conda/*/conda-meta/{source.name}-{source.version}-*.json"):
+        recipe = Path(json.loads(record.read_text())["extracted_package_dir"], "info/recipe")
+        if recipe.is_dir():
+            return recipe
+    sys.exit(f"audit: micromamba's cache has no recipe of {source.name}. Delete build/conda, and "
+             "run scripts/release again.")
+
+
+def write_archive(file: Path, sources: list[Source], apt: list[str], work: Path) -> None:
+    tree = work / file.stem
+    (tree / "debian").mkdir(parents=True)
+    (tree / "README").write_text(README)
+    for source in sources:
+        if source.kind == "deb":
+            output("apt-get", *apt, "--only-source", "--download-only", "source",
+                   f"{source.name}={source.version}", cwd=tree / "debian")
+        elif source.kind == "conda" and "GCC-exception" in source.spdx:
+            # Section 6d of version 3 of the GPL allows directions to another server.
+            shutil.copytree(conda_recipe(source), tree / "conda" / source.name)
+        else:
+            sys.exit(f"audit: {source.name} is under {source.spdx}. Add a way to fetch its sources "
+                     "to packaging/audit.py.")
+    output("tar", "--create", "--file", file, "--dereference", "--sort=name", "--owner=0",
+           "--group=0", "--directory", work, tree.name)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("sboms", nargs="+", type=Path, metavar="SBOM")
+    parser.add_argument("--libraries", type=Path, required=True, help="the build's libraries.json")
+    parser.add_argument("--out", type=Path, required=True, help="the archive to create")
+    parser.add_argument("--sources-list", type=Path, help="replaces the system's Debian mirrors")
+    options = parser.parse_args()
+    sources = sorted({source for sbom in options.sboms for source in read_sources(sbom)})
+    mirrors = options.sources_list.read_text() if options.sources_list else system_sources_list()
+    with tempfile.TemporaryDirectory() as directory:
+        work = Path(directory)
+        apt = fetch_indexes(mirrors, work)
+        problems = [
+            *unpinned(options.libraries),
+            *(f"the licence of {each.name} is unknown. Add it to packaging/licences/spdx.toml."
+              for each in sources if not each.spdx),
+            *outdated_in_debian([each for each in sources if each.kind == "deb"], apt),
+            *outdated_in_conda([each for each in sources if each.kind == "conda"], work)]
+        if problems:
+            sys.exit("\n".join(f"audit: {problem}" for problem in problems))
+        copyleft = [each for each in sources if re.search("GPL|MPL", each.spdx)]
+        write_archive(options.out, copyleft, apt, work)
+
+
+if __name__ == "__main__":
+    main()
