@@ -58,6 +58,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> family_descriptors(const RocksOptio
   // Most of what is looked up before it is written is not there, and a filter says so at once.
   family.memtable_whole_key_filtering = true;
   family.memtable_prefix_bloom_size_ratio = kMemtableFilterShare;
+  // kDeferredBlobLevel and UpperLevelTombstones need the levels to fill from the top.
+  family.level_compaction_dynamic_level_bytes = false;
   family.max_bytes_for_level_base = kFirstLevelBytes;
   family.target_file_size_base = kFirstLevelFileBytes;
   family.target_file_size_multiplier = kFileGrowth;
@@ -70,7 +72,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> family_descriptors(const RocksOptio
     table.cache_index_and_filter_blocks = true;
     table.pin_l0_filter_and_index_blocks_in_cache = true;
   }
-  table.format_version = 5;
+  table.format_version = 5;  // the newest that nodes with RocksDB 7.8 can read
   table.block_size = kTableBlockBytes;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));

@@ -33,4 +33,18 @@ rocksdb::Status stopping_error(rocksdb::DB& db) {
   return status.IsIncomplete() ? rocksdb::Status::OK() : status;
 }
 
+rocksdb::Status write_unless_stopped(rocksdb::DB& db, rocksdb::WriteOptions options,
+                                     rocksdb::WriteBatch& batch) {
+  options.no_slowdown = true;
+  for (;;) {
+    if (rocksdb::Status status = db.Write(options, &batch); !status.IsIncomplete()) return status;
+    std::uint64_t is_stalled = 0;
+    if (!db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &is_stalled) || is_stalled == 0)
+      break;
+    db.GetEnv()->SleepForMicroseconds(1000);
+  }
+  options.no_slowdown = false;  // the write is only rate-limited
+  return db.Write(options, &batch);
+}
+
 }  // namespace predastore::kv

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <rocksdb/listener.h>
+#include <rocksdb/options.h>
+#include <rocksdb/write_batch.h>
 
 #include <atomic>
 
@@ -22,5 +24,10 @@ class FlushGuard final : public rocksdb::EventListener {
 
 // The error that stops the database's writes, if any. It does not block on a write stall.
 rocksdb::Status stopping_error(rocksdb::DB& db);
+
+// Like DB::Write(), but a stalled write fails when an error stops the database. Since RocksDB 8.8,
+// it would wait for the recovery, which on a full file system may never happen.
+rocksdb::Status write_unless_stopped(rocksdb::DB& db, rocksdb::WriteOptions options,
+                                     rocksdb::WriteBatch& batch);
 
 }  // namespace predastore::kv

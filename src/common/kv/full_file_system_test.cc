@@ -17,8 +17,10 @@
 
 #include "env/open_path.h"
 #include "kv/erased_values.h"
+#include "kv/flush_guard.h"
 #include "kv/kv.h"
 #include "kv/rocks_env.h"
+#include "kv/rocks_log.h"
 
 namespace predastore::kv {
 namespace {
@@ -203,6 +205,39 @@ void flush_after_recovery(const std::string& directory) {
   EXPECT_FALSE(flush_table(*store, 2));
 }
 
+void fail_flush_during_stall(const std::string& directory) {
+  const auto env =
+      make_rocks_env(std::make_shared<IoMonitor>(), std::make_shared<SpacePolicy>()).value();
+  rocksdb::Options options;
+  options.env = env.get();
+  options.info_log = make_rocks_log(directory);
+  options.create_if_missing = true;
+  options.write_buffer_size = 2U << 20;
+  rocksdb::DB* opened = nullptr;
+  ASSERT_TRUE(rocksdb::DB::Open(options, directory + "/kv", &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db{opened};
+
+  // Two memtables that wait for their flush stall all writes.
+  ASSERT_TRUE(db->PauseBackgroundWork().ok());
+  rocksdb::WriteBatch batch;
+  ASSERT_TRUE(batch.Put("key", "value").ok());
+  const auto write = [&] { return write_unless_stopped(*db, {}, batch); };
+  rocksdb::FlushOptions flush;
+  flush.wait = false;
+  flush.allow_write_stall = true;
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(write().ok() && db->Flush(flush).ok());
+  const Descriptor other{::open((directory + "/other").c_str(), O_CREAT | O_WRONLY, 0600)};
+  const auto free_bytes = static_cast<off_t>(std::filesystem::space(directory).available);
+  ASSERT_EQ(::posix_fallocate(other.get(), 0, free_bytes), 0);
+  auto written = std::async(std::launch::async, write);
+  EXPECT_EQ(written.wait_for(std::chrono::milliseconds{50}), std::future_status::timeout);
+
+  EXPECT_TRUE(db->ContinueBackgroundWork().ok());
+  EXPECT_EQ(written.wait_for(std::chrono::minutes{1}), std::future_status::ready);
+  EXPECT_EQ(::ftruncate(other.get(), 0), 0);
+  EXPECT_TRUE(written.get().IsNoSpace());
+}
+
 void run_on_tmpfs(void (*test)(const std::string&), const char* size = "size=8m") {
   std::string directory = std::filesystem::temp_directory_path() / "predastore-kv-XXXXXX";
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
@@ -241,6 +276,10 @@ TEST(RocksOnFullFileSystem, space_is_short_at_the_watermark_of_a_drive_of_any_si
 
 TEST(RocksOnFullFileSystem, a_failed_compaction_releases_its_space_at_once) {
   run_on_tmpfs(write_outputs_until_full);
+}
+
+TEST(RocksOnFullFileSystem, a_stalled_write_fails_when_its_flush_does) {
+  run_on_tmpfs(fail_flush_during_stall);
 }
 
 TEST(RocksOnFullFileSystem, a_flush_reports_its_failure_after_an_earlier_recovery) {

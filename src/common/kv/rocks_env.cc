@@ -129,6 +129,13 @@ class ReadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
       return FSRandomAccessFileOwnerWrapper::Read(offset, size, options, result, scratch, context);
     });
   }
+  // Compactions read ahead with this call, which blocks on a drive that hangs.
+  IOStatus Prefetch(std::uint64_t offset, std::size_t size, const IOOptions& options,
+                    IODebugContext* context) override {
+    if (const auto available = monitor_->available(); !available) return status_of(available);
+    const IoMonitor::Call call{*monitor_, "read index"};
+    return FSRandomAccessFileOwnerWrapper::Prefetch(offset, size, options, context);
+  }
 
  private:
   std::string path_;

@@ -17,10 +17,12 @@ namespace {
 
 constexpr std::size_t kLineMaxBytes = 1024;
 
-// Every checkpoint keeps files from being deleted, and then calls a function of RocksDB that does
-// the same: it warns of that, and means nothing by it.
-bool is_of_checkpoint(std::string_view format) {
-  return format.find("File Deletions") != std::string_view::npos;
+// RocksDB warns at every checkpoint, and when it opens files that RocksDB 7.8 wrote.
+bool is_routine(std::string_view format) {
+  const auto has = [format](std::string_view part) {
+    return format.find(part) != std::string_view::npos;
+  };
+  return has("File Deletions") || has("Tail prefetch size") || has("epoch numbers are inferred");
 }
 
 // Sends RocksDB's warnings and errors to the log of the process. Without it RocksDB writes a file
@@ -41,7 +43,7 @@ class RocksLog final : public rocksdb::Logger {
                                           va_list arguments) override {
     const bool is_relevant =
         level >= GetInfoLogLevel() && level != rocksdb::InfoLogLevel::HEADER_LEVEL;
-    if (!is_relevant || is_of_checkpoint(format)) return;
+    if (!is_relevant || is_routine(format)) return;
     const std::uint64_t times = count(format);
     if (!std::has_single_bit(times)) return;
     std::array<char, kLineMaxBytes> text;

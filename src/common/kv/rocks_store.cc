@@ -3,6 +3,7 @@
 #include <rocksdb/options.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -198,7 +199,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     }
     rocksdb::WriteOptions options;
     options.disableWAL = !use_wal_;
-    const rocksdb::Status status = db_->Write(options, &changes);
+    const rocksdb::Status status = write_unless_stopped(*db_, options, changes);
     if (!status.ok()) return damage_.error_of(status, "write");
     return {};
   }
@@ -334,6 +335,10 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   rocksdb::ReadOptions read_options() const {
     rocksdb::ReadOptions options;
     options.ignore_range_deletions = !has_range_deletions_;
+#if ROCKSDB_MAJOR >= 9
+    // It plans reads up to an iterator's upper bound, which move_end() changes.
+    options.auto_readahead_size = false;
+#endif
     return options;
   }
   rocksdb::ReadOptions from_memory() const {
@@ -465,6 +470,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options, rocksdb::Env* e
   database.info_log = make_rocks_log(options.path);
   database.stats_dump_period_sec = 0;
   database.fail_if_options_file_error = false;  // nothing reads that file
+  database.write_dbid_to_manifest = false;  // a snapshot must not pass on the identity of its source
   return database;
 }
 

@@ -64,6 +64,7 @@ class RocksFaults : public ::testing::Test {
   // As RocksDB itself opens it, for what the interface hides.
   struct Raw {
     explicit Raw(const RocksOptions& options, bool is_read_only = false) {
+      family.level_compaction_dynamic_level_bytes = false;
       std::vector<rocksdb::ColumnFamilyDescriptor> families;
       for (const std::string& name : options.families) families.emplace_back(name, family);
       families.emplace_back(rocksdb::kDefaultColumnFamilyName, family);
@@ -102,6 +103,25 @@ TEST_F(RocksFaults, no_log_is_written_beside_the_data) {
   open();
   write_tables(2);
   EXPECT_FALSE(std::filesystem::exists(options_.path + "/LOG"));
+}
+
+// The footer ends with the format version and a magic number of eight bytes.
+TEST_F(RocksFaults, tables_keep_the_format_and_the_levels_of_rocksdb_7) {
+  open();
+  write_tables(1);
+  std::ifstream table(tables().at(0), std::ios::binary);
+  EXPECT_EQ(table.seekg(-12, std::ios::end).get(), 5);
+  store_.reset();
+  {
+    Raw raw{options_};
+    ASSERT_TRUE(raw.db->CompactFiles({}, raw.handles[0], tables(), 1).ok());
+  }
+  open();  // with dynamic levels, this would move the table to the last one
+  store_.reset();
+  Raw raw{options_};
+  rocksdb::ColumnFamilyMetaData found;
+  raw.db->GetColumnFamilyMetaData(raw.handles[0], &found);
+  EXPECT_EQ(found.levels.at(1).files.size(), 1U);
 }
 
 // RocksDB alone would refuse every later write.
