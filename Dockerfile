@@ -1,12 +1,13 @@
 # Builds the image from source: docker build --tag predastore .
 # The image that replaces MinIO's: docker build --target minio --tag predastore:minio .
 # See docs/guides/containers.md.
-ARG BASE=docker.io/library/debian:bookworm-slim
+ARG BASE=docker.io/library/debian:trixie-slim
 
 # scripts/quickstart and scripts/test also use this stage, on systems other than Debian.
 FROM ${BASE} AS toolchain
 WORKDIR /src
 COPY scripts/install_dependencies scripts/
+COPY tools/install_libraries.py tools/
 RUN scripts/install_dependencies --basic
 
 FROM toolchain AS build

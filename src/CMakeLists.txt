@@ -41,7 +41,7 @@ predastore_folder(s3wire READS_TIMES USES http model crypto env digest base LINK
 predastore_folder(outbound WARM USES http env base LINKS PkgConfig::CURL OpenSSL::SSL library::boost_url)
 predastore_folder(s3client WARM USES outbound s3wire model env digest base LINKS library::pugixml)
 predastore_folder(net USES model crypto telemetry env digest base
-                  LINKS PkgConfig::NGTCP2 PkgConfig::NGTCP2_GNUTLS PkgConfig::GNUTLS OpenSSL::SSL)
+                  LINKS PkgConfig::NGTCP2_GNUTLS PkgConfig::NGTCP2 PkgConfig::GNUTLS OpenSSL::SSL)
 foreach(program test_net checked_test_net)
   if(TARGET ${program})
     target_link_options(${program} PRIVATE LINKER:--wrap=ngtcp2_conn_read_pkt_versioned)  # for quic_key_update_test.cc

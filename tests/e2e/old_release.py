@@ -1,8 +1,12 @@
 """Checks out and compiles an earlier commit, once, below build/upgrade_check."""
+import os
 import subprocess
 import sys
 
 import harness
+
+sys.path.insert(0, str(harness.ROOT / "tools"))
+import install_libraries  # noqa: E402
 
 
 def checkout(commit):
@@ -14,14 +18,33 @@ def checkout(commit):
     return directory
 
 
+def library_prefixes():
+    """Releases before 0.7.0 use Debian's libraries. Pinned ones replace those that it lacks."""
+    triplet = subprocess.check_output(["gcc", "-print-multiarch"], text=True).strip()
+    missing = []
+    if not os.path.exists(f"/usr/lib/{triplet}/libboost_url.a"):
+        missing.append(install_libraries.BOOST)
+    if subprocess.call(["pkg-config", "--atleast-version=1.1", "libngtcp2_crypto_gnutls"]):
+        missing.append(install_libraries.NGTCP2)
+    return [str(library.prefix(triplet)) for library in missing]
+
+
+def configure(source, tree):
+    prefixes = library_prefixes()
+    # Not every target of an old commit declares the libraries whose headers it includes.
+    flags = " ".join(f"-isystem {prefix}/include" for prefix in prefixes)
+    subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
+                    "-DPREDASTORE_TESTS=OFF", f"-DCMAKE_PREFIX_PATH={';'.join(prefixes)}",
+                    f"-DCMAKE_CXX_FLAGS={flags}"], check=True, stdout=subprocess.DEVNULL)
+
+
 def build(commit):
     """Returns the path of the commit's binary."""
     source = checkout(commit)
     tree = source / "build" / "release"
     if not (tree / "predastore").exists():
         harness.log(f"building {commit} in {source}")
-        subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
-                        "-DPREDASTORE_TESTS=OFF"], check=True, stdout=subprocess.DEVNULL)
+        configure(source, tree)
         # With the tests' locale, ccache would miss the results of an ordinary build.
         subprocess.run(["env", "-u", "LC_ALL", "cmake", "--build", tree, "--target", "predastore"],
                        check=True, stdout=subprocess.DEVNULL)

@@ -58,7 +58,7 @@ class Build(unittest.TestCase):
             ["cmake", "-S", harness.ROOT, "-B", self.base, "-DCMAKE_IGNORE_PATH=/usr/include"],
             env=os.environ | {"PKG_CONFIG_LIBDIR": str(self.base)}, capture_output=True, text=True)
         self.assertEqual(done.stderr.count("CMake Error"), 1, done.stderr)
-        for package in ("libisal-dev", "libcli11-dev", "librocksdb-dev"):
+        for package in ("libisal-dev", "libcli11-dev", "libsnappy-dev"):
             self.assertIn(f"(Debian: {package})", done.stderr)
 
     def test_a_precompiled_header_comes_from_the_cache_when_it_replaces_an_older_one(self):

@@ -17,7 +17,7 @@ import outcomes
 from containers import output, podman
 from test_other_packages import mirror
 
-BASE = "docker.io/library/debian:bookworm-slim"
+BASE = "docker.io/library/debian:trixie-slim"
 # Builds on the host's network, which reaches the package mirror, and never contacts a registry.
 # The host's compiler cache saves time where the compilers and sources are identical.
 ENGINE = """#!/bin/sh
@@ -51,7 +51,7 @@ HOST_NETWORK = f"/proc/{os.getpid()}/fd/{os.open('/proc/self/ns/net', os.O_RDONL
 
 @unittest.skipUnless(containers.IS_SOAK, containers.SOAK_ONLY)
 class Dockerfile(unittest.TestCase):
-    """The base image is a minimal Debian 12 from debootstrap."""
+    """The base image is a minimal Debian 13 from debootstrap."""
 
     @classmethod
     def setUpClass(cls):
@@ -59,7 +59,7 @@ class Dockerfile(unittest.TestCase):
         root, cls.clone, engine = base / "debian", base / "clone", base / "engine"
         with outcomes.setup("create the base image"):
             output("nsenter", f"--net={HOST_NETWORK}", "debootstrap", "--variant=minbase",
-                   "bookworm", root, mirror())
+                   "trixie", root, mirror())
             # npm must trust what this host trusts, such as the CA of a proxy.
             shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / "host-ca.pem")
             # The official image has no package lists either.

@@ -39,7 +39,8 @@ rocksdb::Status write_unless_stopped(rocksdb::DB& db, rocksdb::WriteOptions opti
   for (;;) {
     if (rocksdb::Status status = db.Write(options, &batch); !status.IsIncomplete()) return status;
     std::uint64_t is_stalled = 0;
-    if (!db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &is_stalled) || is_stalled == 0)
+    if (!db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &is_stalled) ||
+        is_stalled == 0)
       break;
     db.GetEnv()->SleepForMicroseconds(1000);
   }

@@ -470,7 +470,8 @@ rocksdb::DBOptions database_options(const RocksOptions& options, rocksdb::Env* e
   database.info_log = make_rocks_log(options.path);
   database.stats_dump_period_sec = 0;
   database.fail_if_options_file_error = false;  // nothing reads that file
-  database.write_dbid_to_manifest = false;  // a snapshot must not pass on the identity of its source
+  database.write_dbid_to_manifest =
+      false;  // a snapshot must not pass on the identity of its source
   return database;
 }
 
