@@ -25,7 +25,7 @@ from common.workloads import Sample, Workload
 
 SETUPS = {"quic": "QUIC", "https": "QUIC, HTTPS", "down": "QUIC, a node down", "tcp": "TCP lane",
           "machine": "One machine"}
-DEFAULT_ROWS = ("quic/get", "quic/cold", "quic/get-4m", "quic/parts", "quic/copy", "quic/get-4k",
+DEFAULT_ROWS = ("quic/reads", "quic/get", "quic/put", "quic/single-copy", "quic/get-4k",
                 "quic/put-4k", "https/get", "down/get", "tcp/get", "tcp/put", "machine/get")
 
 
@@ -76,11 +76,14 @@ def compare(setup: str, site: stores.Site, options: argparse.Namespace) -> int:
             store.kill_node()
             store.wait_until_writable(options.binary)
     for workload in options.selected[setup]:
-        samples = workloads.compare(started, options.binary, workload, options.rounds)
-        errors += sum(each.errors for runs in samples.values() for each in runs)
-        print_row(SETUPS[setup], workload.title, workload.unit,
-                  *(result_cell(workload, runs) for runs in samples.values()),
-                  *(rate_ratio(samples[own], samples[other]) for own, other in options.ratios))
+        arguments = started, options.binary, workload, options.rounds
+        rows = (workloads.compare_reads(*arguments) if workload.is_numbered
+                else {workload.title: workloads.compare(*arguments)})
+        for title, samples in rows.items():
+            errors += sum(each.errors for runs in samples.values() for each in runs)
+            print_row(SETUPS[setup], title, workload.unit,
+                      *(result_cell(workload, runs) for runs in samples.values()),
+                      *(rate_ratio(samples[own], samples[other]) for own, other in options.ratios))
     print_row(SETUPS[setup], "Peak memory of one process", "MiB",
               *(f"{store.peak_memory_mib():,.0f}" for store in started),
               *("" for _ in options.ratios))
@@ -104,7 +107,7 @@ def select(parser: Parser, options: argparse.Namespace) -> dict[str, list[Worklo
 def needed_gib(chosen: Sequence[Workload], options: argparse.Namespace) -> float:
     """An estimate for one setup. Nothing is deleted before its end."""
     written_mib = sum(each.volume_mib or 100 * options.seconds for each in chosen
-                      if not each.objects or each.command.startswith("copy"))
+                      if not each.objects or each.is_numbered or each.command.startswith("copy"))
     store_mib = 2 * options.size * options.objects + options.rounds * written_mib
     return float(1.5 * store_mib * (1 + len(options.builds)) / 1024)
 

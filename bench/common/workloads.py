@@ -18,6 +18,7 @@ from common.stores import BUCKET, Store
 
 CLIENTS = 8
 WARM_PASSES_MAX = 30
+READS = ("first read", "second read", "third and fourth read", "third and fourth read")
 UNTIMED = "--duration=1h"
 FIELDS = {"MiB/s": "mib_per_s", "requests/s": "requests_per_s", "keys/s": "items_per_s"}
 
@@ -26,10 +27,11 @@ FIELDS = {"MiB/s": "mib_per_s", "requests/s": "requests_per_s", "keys/s": "items
 class Objects:
     size_kib: int
     count: int
+    label: str = ""  # distinguishes sets of the same size
 
     @property
     def prefix(self) -> str:
-        return f"{self.count}x{self.size_kib}/"
+        return f"{self.count}x{self.size_kib}{self.label}/"
 
     def options(self) -> list[str]:
         return [f"--size={self.size_kib}KiB", f"--objects={self.count}", f"--prefix={self.prefix}"]
@@ -49,6 +51,7 @@ class Workload:
     volume_mib: int = 0  # if it is fixed, all CPU time can be attributed to it
     unit: str = "MiB/s"  # a key of FIELDS, or "ms" for latencies
     is_cold: bool = False
+    is_numbered: bool = False  # for compare_reads()
     background: Objects | None = None  # downloaded meanwhile
 
 
@@ -76,6 +79,8 @@ def catalogue(size_mib: int, count: int, seconds: int) -> dict[str, Workload]:
         "ranges": Workload("GET in 8 MiB ranges",
                            f"ranged --range-size=8MiB {ordered}={stored // 4}", large, 2 * stored),
         "cold": Workload(f"{get}, cold", f"get {ordered}={count}", large, stored, is_cold=True),
+        "reads": Workload(f"{get} of new objects", f"get {ordered}={count}", large, stored,
+                          is_numbered=True),
         "put": Workload(put, f"put {uploads}={CLIENTS}", None, written),
         "md5": Workload(f"{put} with Content-MD5", "curl", None, written),
         "single": Workload(f"{put}, 1 client", f"put --concurrency=1 {uploads}=3", None,
@@ -83,6 +88,8 @@ def catalogue(size_mib: int, count: int, seconds: int) -> dict[str, Workload]:
         "parts": Workload("Upload in 8 MiB parts",
                           f"multipart --part-size=8MiB {uploads}={CLIENTS}", None, written),
         "copy": Workload(f"Copy of {size_mib} MiB", f"copy {ordered}={CLIENTS}", large, written),
+        "single-copy": Workload(f"Copy of {size_mib} MiB, 1 client",
+                                f"copy --concurrency=1 {ordered}=3", large, 3 * size_mib),
         "get-4m": Workload("GET 4 MiB", f"get {ordered}={stored // 2}",
                            Objects(4096, stored // 8), 2 * stored),
         "get-1m": Workload("GET 1 MiB, 16 clients", f"get {some}", Objects(1024, 128)),
@@ -120,6 +127,26 @@ def compare(stores: Sequence[Store], client: pathlib.Path, workload: Workload,
     return samples
 
 
+def compare_reads(stores: Sequence[Store], client: pathlib.Path, workload: Workload,
+                  rounds: int) -> dict[str, dict[str, list[Sample]]]:
+    """Return the samples of each store for each title in READS.
+
+    Each round uploads new objects, evicts them from the page cache once, and reads them repeatedly.
+    """
+    assert workload.objects
+    rows: dict[str, dict[str, list[Sample]]] = {
+        title: {store.name: [] for store in stores} for title in READS}
+    for number in range(rounds):
+        objects = dataclasses.replace(workload.objects, label=f"-{number}")
+        one_pass = dataclasses.replace(workload, objects=objects)
+        for store in stores[::-1] if number % 2 else stores:
+            create_objects(store, client, objects)
+            store.evict_cache()
+            for title in READS:
+                rows[title][store.name].append(measure(store, client, one_pass))
+    return {f"{workload.title}, {title}": samples for title, samples in rows.items()}
+
+
 def combine(runs: Sequence[Sample]) -> Sample:
     combined = Sample(*map(statistics.median, zip(*map(dataclasses.astuple, runs), strict=True)))
     combined.errors = sum(each.errors for each in runs)
@@ -141,7 +168,8 @@ def create_objects(store: Store, client: pathlib.Path, objects: Objects) -> None
 def fill_cache(store: Store, client: pathlib.Path, objects: Objects) -> None:
     """Read through rotating nodes until three passes in a row take under 1 % from disk.
 
-    Predastore caches a shard from its second read, and each gateway skips one shard of three.
+    Predastore caches gradually, the more slowly the faster its drive is. So the passes are limited,
+    and the results state the share that still comes from the disk.
     """
     cached_passes = 0
     for _ in range(WARM_PASSES_MAX):
@@ -152,7 +180,6 @@ def fill_cache(store: Store, client: pathlib.Path, objects: Objects) -> None:
         cached_passes = cached_passes + 1 if share < 0.01 and not errors else 0
         if cached_passes == 3:
             return
-    say(f"warning: {store.name} has not cached the objects after {WARM_PASSES_MAX} passes")
 
 
 def measure(store: Store, client: pathlib.Path, workload: Workload) -> Sample:
