@@ -49,7 +49,7 @@ class Downloads(harness.ClusterTest):
     def bytes_received_despite(self, damage, directory):
         bucket = self.bucket(f"{damage.__name__}-{directory.name}")
         self.s3.put_object(Bucket=bucket, Key="object", Body=CONTENT)
-        self.download(bucket)  # so that the next read uses the page cache
+        self.download(bucket)
         body = self.s3.get_object(Bucket=bucket, Key="object")["Body"]
         received = bytearray(body.read(MIB))
         files = harness.find_files(directory, "*.shard")

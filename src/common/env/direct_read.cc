@@ -5,15 +5,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <functional>
-
-#include "env/huge_pages.h"
+#include <utility>
 
 namespace predastore {
 namespace {
 
 constexpr std::size_t kDirectBlockBytes = 4096;
-constexpr std::uint64_t kGridBytes = std::uint64_t{256} * 1024;  // between recorded offsets
+constexpr int kSavedFillsMax = 4;
 
 bool is_same_file(int one_fd, int other_fd) {
   struct stat one{};
@@ -24,51 +22,18 @@ bool is_same_file(int one_fd, int other_fd) {
 
 }  // namespace
 
-DirectReadHistory::Entry DirectReadHistory::entry_of(std::string_view path,
-                                                     std::uint64_t offset_bytes) {
-  constexpr std::uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;  // spreads offsets over the high bits
-  const std::uint64_t hash =
-      std::hash<std::string_view>{}(path) + offset_bytes / kDirectBlockBytes * kGoldenRatio;
-  return {slots_[(hash >> 48) % slots_.size()], static_cast<std::uint32_t>(hash >> 16) | 1U};
+// Counts the shorter of two reads, because a single long one has often waited only for a core.
+void CacheAdmission::note_direct_read(Duration elapsed) {
+  const std::lock_guard lock{mutex_};
+  credit_ += std::min(elapsed, std::exchange(previous_, elapsed));
+  credit_ = std::min(credit_, kSavedFillsMax * kFillAfter);
 }
 
-bool DirectReadHistory::is_first_read(std::string_view path, std::uint64_t offset_bytes) {
-  const Entry entry = entry_of(path, offset_bytes);
-  const bool is_first = !entry.is_recorded();
-  entry.slot.store(is_first ? entry.fingerprint : 0, std::memory_order_relaxed);
-  return is_first;
-}
-
-bool DirectReadHistory::is_first_read(std::string_view path, std::uint64_t offset_bytes,
-                                      std::size_t size_bytes) {
-  const std::uint64_t end = offset_bytes + size_bytes;
-  std::uint64_t point = (offset_bytes + kGridBytes - 1) / kGridBytes * kGridBytes;
-  if (point >= end) return is_first_read(path, offset_bytes);
-  int balance = 0;
-  for (; point < end; point += kGridBytes) balance += is_first_read(path, point) ? 1 : -1;
-  return balance > 0;
-}
-
-bool DirectReadHistory::claim_unit(std::string_view path, std::uint64_t unit_bytes,
-                                   std::uint64_t offset_bytes, std::size_t size_bytes) {
-  const std::uint64_t end = unit_bytes + kHugePageBytes;
-  std::uint64_t covered_bytes = 0;
-  for (std::uint64_t point = unit_bytes; point < end; point += kGridBytes) {
-    const bool is_in_read = point >= offset_bytes && point < offset_bytes + size_bytes;
-    if (is_in_read || entry_of(path, point).is_recorded()) covered_bytes += kGridBytes;
-  }
-  if (covered_bytes <= kHugePageBytes / 2) return false;
-  forget(path, unit_bytes, kHugePageBytes);
+bool CacheAdmission::try_admit() {
+  const std::lock_guard lock{mutex_};
+  if (credit_ < kFillAfter) return false;
+  credit_ -= kFillAfter;
   return true;
-}
-
-void DirectReadHistory::forget(std::string_view path, std::uint64_t offset_bytes,
-                               std::size_t size_bytes) {
-  for (std::uint64_t point = (offset_bytes + kGridBytes - 1) / kGridBytes * kGridBytes;
-       point < offset_bytes + size_bytes; point += kGridBytes) {
-    const Entry entry = entry_of(path, point);
-    if (entry.is_recorded()) entry.slot.store(0, std::memory_order_relaxed);
-  }
 }
 
 Result<Buffer> read_direct(const OpenPath& file, int fd, std::uint64_t offset_bytes,

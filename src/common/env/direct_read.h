@@ -1,12 +1,11 @@
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <cstdint>
+#include <mutex>
 #include <optional>
-#include <string_view>
 
 #include "base/buffer.h"
+#include "env/clock.h"
 #include "env/open_path.h"
 
 // Reads with O_DIRECT. Filling the page cache costs several times the CPU time of the read itself,
@@ -16,31 +15,20 @@ namespace predastore {
 // Smaller reads always use the page cache.
 inline constexpr std::size_t kDirectReadMinBytes = 128 * 1024;
 
-// Remembers which reads recently bypassed the page cache, so that a second read can fill it. A lost
-// entry costs one more read from the drive. Any thread.
-class DirectReadHistory {
+// Selects the large reads of a drive that fill the page cache: one for each `kFillAfter` that
+// direct reads have taken. So a slow or overloaded drive caches most of what is read, and a fast
+// one only what is read often. Any thread.
+class CacheAdmission {
  public:
-  // Records the read and returns true, or forgets it and returns false if it was recorded.
-  bool is_first_read(std::string_view path, std::uint64_t offset_bytes);
-  // The same for a range, which counts as recorded if half of it is. Downloads adapt their window
-  // sizes, so two reads of an object rarely have the same boundaries.
-  bool is_first_read(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
-  void forget(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
-  // For a read that fills the cache: whether it and the recorded reads cover more than half of the
-  // aligned 2 MiB at `unit_bytes`. If so, they are forgotten, and the caller caches the whole unit.
-  bool claim_unit(std::string_view path, std::uint64_t unit_bytes, std::uint64_t offset_bytes,
-                  std::size_t size_bytes);
+  static constexpr Duration kFillAfter = std::chrono::milliseconds{80};
+
+  void note_direct_read(Duration elapsed);
+  bool try_admit();
 
  private:
-  struct Entry {
-    bool is_recorded() const { return slot.load(std::memory_order_relaxed) == fingerprint; }
-    std::atomic<std::uint32_t>& slot;
-    std::uint32_t fingerprint;
-  };
-  Entry entry_of(std::string_view path, std::uint64_t offset_bytes);
-
-  // Fingerprints; 0 is unused. They cover 16 GiB.
-  std::array<std::atomic<std::uint32_t>, 64 * 1024> slots_{};
+  std::mutex mutex_;
+  Duration previous_{};
+  Duration credit_{};
 };
 
 // Reads any range from `fd`, a descriptor of `file` with O_DIRECT. Blocks.

@@ -51,25 +51,22 @@ class DirectReadTest : public ::testing::Test {
   std::shared_ptr<File> file_;
 };
 
-TEST_F(DirectReadTest, a_large_range_enters_the_page_cache_with_its_second_read) {
-  for (int round = 0; round < 2; ++round) {
-    // tmpfs cannot evict, and some file systems have no O_DIRECT.
-    const Descriptor direct{::open(path_.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)};
-    const bool can_bypass = direct.get() >= 0 && !is_cached(0);
+TEST_F(DirectReadTest, a_large_range_enters_the_page_cache_only_with_further_reads) {
+  // tmpfs cannot evict, and some file systems have no O_DIRECT.
+  const Descriptor direct{::open(path_.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)};
+  const bool can_bypass = direct.get() >= 0 && !is_cached(0);
+  expect_read(0, kDirectReadMinBytes);
+  EXPECT_EQ(is_cached(0), !can_bypass);
+  // No read takes less than a microsecond.
+  for (auto left = CacheAdmission::kFillAfter / 1us; left > 0 && !is_cached(0); --left)
     expect_read(0, kDirectReadMinBytes);
-    EXPECT_EQ(is_cached(0), !can_bypass);
-    expect_read(0, kDirectReadMinBytes);
-    EXPECT_TRUE(is_cached(0));
-    evict();
-  }
-  expect_read(0, kDirectReadMinBytes - 1);
   EXPECT_TRUE(is_cached(0));
 }
 
-TEST_F(DirectReadTest, a_partly_cached_range_is_completed_by_its_first_read) {
+TEST_F(DirectReadTest, a_small_range_is_cached_at_once_and_a_read_can_overlap_it) {
   expect_read(0, kDirectReadMinBytes - 1);
+  EXPECT_TRUE(is_cached(0));
   expect_read(0, 3 * kDirectReadMinBytes);
-  EXPECT_TRUE(is_cached(3 * kDirectReadMinBytes - 1));
 }
 
 TEST_F(DirectReadTest, unaligned_ranges_and_the_end_of_the_file_are_read_correctly) {
@@ -95,47 +92,31 @@ TEST(DirectRead, a_file_system_without_direct_io_falls_back) {
   EXPECT_FALSE(try_read_direct(file, 0, kDirectReadMinBytes).has_value());
 }
 
-TEST(DirectReadHistory, recognizes_a_second_read_with_other_boundaries) {
-  const auto history = std::make_unique<DirectReadHistory>();
-  constexpr std::size_t kRecordBytes = 65'656;
-  for (std::size_t record = 0; record < 120; record += 15)
-    EXPECT_TRUE(history->is_first_read("file", record * kRecordBytes, 15 * kRecordBytes));
-  for (std::size_t record = 0; record < 120; record += 8)
-    EXPECT_FALSE(history->is_first_read("file", record * kRecordBytes, 8 * kRecordBytes));
-}
-
-TEST(DirectReadHistory, a_unit_is_claimed_once_and_only_if_most_of_it_was_read) {
-  const auto history = std::make_unique<DirectReadHistory>();
-  constexpr std::size_t kQuarter = std::size_t{512} * 1024;
-  constexpr std::size_t kUnit = 4 * kQuarter;
-  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
-  EXPECT_TRUE(history->is_first_read("file", kUnit + 3 * kQuarter, kUnit));
-  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, kQuarter));
-  EXPECT_FALSE(history->claim_unit("other", kUnit, kUnit, 2 * kQuarter));
-  EXPECT_TRUE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
-  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
-  EXPECT_TRUE(history->claim_unit("file", 2 * kUnit, 2 * kUnit, kQuarter));
-}
-
-TEST(DirectReadHistory, a_forgotten_range_counts_as_unread) {
-  const auto history = std::make_unique<DirectReadHistory>();
-  EXPECT_TRUE(history->is_first_read("file", 5000, 1'000'000));
-  history->forget("file", 5000, 1'000'000);
-  EXPECT_TRUE(history->is_first_read("file", 5000, 1'000'000));
-}
-
-TEST(DirectReadHistory, remembers_most_reads_of_a_working_set_of_eight_gibibytes) {
-  const auto history = std::make_unique<DirectReadHistory>();
-  const auto count_first_reads = [&history] {
-    std::size_t count = 0;
-    for (int file = 0; file < 256; ++file) {
-      for (std::uint64_t read = 0; read < 64; ++read)
-        count += history->is_first_read(std::to_string(file), read * 516 * 1024) ? 1U : 0U;
+// Direct reads take `odd` and `even` in turn.
+int admitted_of_1000(CacheAdmission& admission, Duration odd, Duration even) {
+  int admitted = 0;
+  for (int read = 0; read < 1000; ++read) {
+    if (admission.try_admit()) {
+      ++admitted;
+      continue;
     }
-    return count;
-  };
-  EXPECT_EQ(count_first_reads(), 256U * 64);
-  EXPECT_LT(count_first_reads(), 256U * 64 / 3);
+    admission.note_direct_read(odd);
+    std::swap(odd, even);
+  }
+  return admitted;
+}
+
+TEST(CacheAdmission, admits_more_reads_while_the_drive_is_slow) {
+  CacheAdmission admission;
+  EXPECT_NEAR(admitted_of_1000(admission, 800us, 800us), 10, 1);
+  EXPECT_NEAR(admitted_of_1000(admission, 80ms, 80ms), 500, 1);
+  EXPECT_NEAR(admitted_of_1000(admission, 10s, 10s), 800, 4);
+  EXPECT_NEAR(admitted_of_1000(admission, 800us, 800us), 10, 5);
+}
+
+TEST(CacheAdmission, ignores_isolated_slow_reads) {
+  CacheAdmission admission;
+  EXPECT_NEAR(admitted_of_1000(admission, 800us, 1s), 10, 1);
 }
 
 }  // namespace

@@ -19,7 +19,6 @@
 
 #include "env/direct_read.h"
 #include "env/disk_identity.h"
-#include "env/huge_pages.h"
 #include "env/kernel.h"
 #include "env/large_folios.h"
 #include "env/no_atime.h"
@@ -109,7 +108,7 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags, IoMonitor
 }
 
 Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes,
-                       bool prefers_direct, const ReadHints& hints, DirectReadHistory* history) {
+                       bool prefers_direct, const ReadHints& hints, CacheAdmission* admission) {
   PREDA_CHECK(file.monitor->available());
   const IoMonitor::Call call{*file.monitor, "read"};
   const int fd = file.read.get();
@@ -122,20 +121,13 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
       std::min<std::uint64_t>(size_bytes, end - offset_bytes));  // before memory is taken
   if (file.is_past_cache) return read_direct(file, fd, offset_bytes, size_bytes);
   if (prefers_direct) {
+    const auto started = std::chrono::steady_clock::now();
     auto bytes = try_read_direct(file, offset_bytes, size_bytes);
+    admission->note_direct_read(std::chrono::steady_clock::now() - started);
     if (bytes) return *std::move(bytes);
   }
-  // Files with a history only grow, so no write can race with the load of a unit before `end`.
-  const auto is_wanted = [&](std::uint64_t unit) {
-    if (unit + kHugePageBytes > end) return false;
-    if (history != nullptr && history->claim_unit(path, unit, offset_bytes, size_bytes)) {
-      // A single page from an earlier small read would prevent the large folio.
-      (void)::posix_fadvise(fd, static_cast<off_t>(unit), kHugePageBytes, POSIX_FADV_DONTNEED);
-      return true;
-    }
-    return unit >= hints.extent_begin_bytes && unit + kHugePageBytes <= hints.extent_end_bytes;
-  };
-  if (size_bytes >= kDirectReadMinBytes) load_large_folios(fd, offset_bytes, size_bytes, is_wanted);
+  if (size_bytes >= kDirectReadMinBytes)
+    load_large_folios(file, end, offset_bytes, size_bytes, hints);
   MutableBuffer buffer = file.pool->take(size_bytes);
   std::size_t done = 0;
   while (done < size_bytes) {
@@ -164,18 +156,6 @@ std::optional<Buffer> read_if_cached(const OpenPath& file, std::uint64_t offset_
       ::preadv2(file.read.get(), &vector, 1, static_cast<off_t>(offset_bytes), RWF_NOWAIT);
   if (count < 0 || static_cast<std::size_t>(count) != size_bytes) return std::nullopt;
   return std::move(buffer).freeze();
-}
-
-// Whether a large read is the first of its range, and finds neither end cached. The outermost pages
-// do not count, because adjacent reads share them.
-bool bypasses_cache(const OpenPath& file, DirectReadHistory& history, std::uint64_t offset_bytes,
-                    std::size_t size_bytes) {
-  if (!file.cached.has(offset_bytes + page_bytes(), 1) &&
-      !file.cached.has(offset_bytes + size_bytes - page_bytes() - 1, 1) &&
-      history.is_first_read(file.path, offset_bytes, size_bytes))
-    return true;
-  history.forget(file.path, offset_bytes, size_bytes);
-  return false;
 }
 
 Result<void> sync_now(const OpenPath& file) {
@@ -287,10 +267,10 @@ bool is_for_threads(const Result<T>& done) {
 
 class PosixFile final : public File {
  public:
-  // Without `direct_reads`, no read bypasses the page cache unless the file was opened that way.
-  PosixFile(Lane& lane, OpenPath opened, std::shared_ptr<DirectReadHistory> direct_reads)
+  // Without `admission`, no read bypasses the page cache unless the file was opened that way.
+  PosixFile(Lane& lane, OpenPath opened, std::shared_ptr<CacheAdmission> admission)
       : lane_(lane),
-        direct_reads_(std::move(direct_reads)),
+        admission_(std::move(admission)),
         let_go_(lane.let_go()),
         state_(std::make_shared<const OpenPath>(std::move(opened))) {}
   // Closing a file that was removed may have to wait for the drive. The lane may be gone by now.
@@ -309,18 +289,18 @@ class PosixFile final : public File {
       auto cached = read_if_cached(*state_, offset_bytes, size_bytes, pool);
       if (cached) co_return *std::move(cached);
     }
-    const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
-                                !is_tampered &&
-                                bypasses_cache(*state_, *direct_reads_, offset_bytes, size_bytes);
+    const bool prefers_direct = admission_ != nullptr && size_bytes >= kDirectReadMinBytes &&
+                                !is_tampered && !state_->cached.has(offset_bytes, size_bytes) &&
+                                !admission_->try_admit();
     Result<Buffer> result = ErrorCode::Unavailable;
     if (ring != nullptr && !state_->is_past_cache && !prefers_direct)
       result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
     auto work = [state = state_, offset_bytes, size_bytes, prefers_direct, hints,
-                 history = direct_reads_] {
-      return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints, history.get());
+                 admission = admission_] {
+      return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints, admission.get());
     };
     // A bad sector fails its whole folio, which may include the records of other shards.
-    const bool may_retry = direct_reads_ != nullptr && !prefers_direct;
+    const bool may_retry = admission_ != nullptr && !prefers_direct;
     auto retry = [state = state_, offset_bytes, size_bytes]() -> Result<Buffer> {
       PREDA_CHECK(state->monitor->available());
       const IoMonitor::Call call{*state->monitor, "read"};
@@ -408,7 +388,7 @@ class PosixFile final : public File {
 
  private:
   Lane& lane_;
-  std::shared_ptr<DirectReadHistory> direct_reads_;
+  std::shared_ptr<CacheAdmission> admission_;
   ThreadPool::LetGo let_go_;
   std::shared_ptr<const OpenPath> state_;
 };
@@ -498,7 +478,7 @@ PosixFiles::PosixFiles(Lane& lane, std::shared_ptr<BufferPool> pool, LaneOf lane
     : lane_(lane),
       lane_of_(std::move(lane_of)),
       pool_(std::move(pool)),
-      direct_reads_(std::make_shared<DirectReadHistory>()) {}
+      admission_(std::make_shared<CacheAdmission>()) {}
 
 Task<Result<std::shared_ptr<File>>> PosixFiles::open(std::string path, FileMode mode) {
   struct Opened {
@@ -517,7 +497,7 @@ Task<Result<std::shared_ptr<File>>> PosixFiles::open(std::string path, FileMode 
   opened.path.monitor = lane.monitor();
   const bool reads_direct = mode.direct && !mode.write && !mode.past_cache;
   std::shared_ptr<File> file = std::make_shared<PosixFile>(lane, std::move(opened.path),
-                                                           reads_direct ? direct_reads_ : nullptr);
+                                                           reads_direct ? admission_ : nullptr);
   co_return file;
 }
 

@@ -11,13 +11,13 @@
 
 namespace predastore {
 
-class DirectReadHistory;
+class CacheAdmission;
 
 // The files of this machine. Names go by the threads of `lane`, and so do the files, unless there
 // is a lane for the device that they lie on; both outlive this and all files. With a ring, reads,
 // writes and syncs go to it instead. Direct files are written past the page cache (where the file
 // system can) and read through it, except
-// for the first large read of a range in a read-only file. What is read comes in memory that is
+// for most large reads of a read-only file. What is read comes in memory that is
 // used again; at most `keep_bytes` of it are kept while nobody reads.
 class PosixFiles final : public FileSystem {
  public:
@@ -48,7 +48,7 @@ class PosixFiles final : public FileSystem {
   Lane& lane_;
   LaneOf lane_of_;
   std::shared_ptr<BufferPool> pool_;
-  std::shared_ptr<DirectReadHistory> direct_reads_;
+  std::shared_ptr<CacheAdmission> admission_;
 };
 
 }  // namespace predastore

@@ -98,6 +98,8 @@ Task<LoopLocalShards::Leased> LoopLocalShards::read_leased(FetchRequest request,
                                                            bool is_checked_whole,
                                                            Instant deadline) {
   Lease held = find_lease(request);
+  // An isolated range must not cause a read-ahead.
+  const bool is_continued = held != nullptr;
   if (!held) {
     auto call = [&] {
       return shards_.lease(request.key, request.write_id, request.first, request.count, deadline);
@@ -113,7 +115,7 @@ Task<LoopLocalShards::Leased> LoopLocalShards::read_leased(FetchRequest request,
   for (const Extent& extent : pieces) {
     const std::shared_ptr<File> file = held->file(extent.file_id);
     if (!file) co_return std::optional<Records>{};
-    ReadHints hints = held->hints_for(extent);
+    ReadHints hints = is_continued ? held->hints_for(extent) : ReadHints{};
     hints.pool = pool_.get();
     CheckedPiece piece{*file, held->key, held->entry, extent, is_checked_whole, records.crc32};
     co_await piece.read(hints);
