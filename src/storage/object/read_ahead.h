@@ -18,7 +18,8 @@ namespace predastore::object {
 class ReadAhead {
  public:
   static constexpr Duration kLateAfter = std::chrono::microseconds{500};
-  static constexpr Duration kSlowPathAfter = std::chrono::milliseconds{100};
+  // Longer than the waits on a busy node or hard disk, which gain most from few, large windows.
+  static constexpr Duration kSlowPathAfter = std::chrono::milliseconds{400};
 
   explicit ReadAhead(std::size_t windows_max)
       : windows_max_(windows_max), windows_(std::min(kWindowsMin, windows_max)) {}
