@@ -141,8 +141,7 @@ void QuicEndpoint::on_datagram(const SocketAddress& from, ByteSpan bytes, Instan
     std::memcpy(&id, packet.dcid, kConnectionIdBytes);
     const auto found = by_id_.find(id);
     if (found != by_id_.end()) {
-      const std::shared_ptr<QuicConnection> connection = found->second;
-      connection->receive(from, bytes, now);
+      found->second->receive(from, bytes, now);
       return;
     }
   }

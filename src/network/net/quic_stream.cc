@@ -1,8 +1,8 @@
 #include "net/quic_stream.h"
 
 #include <algorithm>
-#include <cstring>
 
+#include "base/cold_copy.h"
 #include "net/quic_connection.h"
 
 namespace predastore::net {
@@ -19,7 +19,7 @@ constexpr std::size_t kLargeBlockBytes = 256 * 1024;
 std::size_t QuicReceiveQueue::append(ByteSpan bytes) {
   const std::size_t direct = std::min(bytes.size(), lent_.size());
   if (direct > 0) {
-    std::memcpy(lent_.data(), bytes.data(), direct);
+    copy_cold(lent_, bytes.first(direct));
     lent_ = lent_.subspan(direct);
     bytes = bytes.subspan(direct);
   }
@@ -35,7 +35,7 @@ std::size_t QuicReceiveQueue::append(ByteSpan bytes) {
     }
     Block& block = blocks_.back();
     const std::size_t count = std::min(bytes.size(), block.memory.size() - block.filled_bytes);
-    std::memcpy(block.memory.data() + block.filled_bytes, bytes.data(), count);
+    copy_cold(block.memory.subspan(block.filled_bytes), bytes.first(count));
     block.filled_bytes += count;
     bytes = bytes.subspan(count);
   }
@@ -64,7 +64,7 @@ std::size_t QuicReceiveQueue::lend(MutableByteSpan into) {
   std::size_t filled = 0;
   while (filled < into.size() && size_bytes_ > 0) {
     const Buffer here = take(into.size() - filled);
-    std::memcpy(into.data() + filled, here.data(), here.size());
+    copy_cold(into.subspan(filled), here);
     filled += here.size();
   }
   lent_ = into.subspan(filled);

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstddef>
-#include <cstring>
 #include <optional>
 #include <vector>
 
 #include "base/buffer.h"
+#include "base/cold_copy.h"
 #include "segment/record.h"
 
 namespace predastore::shard {
@@ -24,7 +24,7 @@ struct GroupPayloads {
   // was queued. Releases the sources if all are intact.
   Result<void> copy() {
     for (const Payload& payload : payloads) {
-      std::memcpy(payload.target.data(), payload.source.data(), payload.target.size());
+      copy_cold(payload.target, payload.source);
       if (segment::is_payload_good(payload.header, payload.target)) continue;
       damaged_position = payload.position;
       return make_error(ErrorCode::Corruption, "checksum mismatch in a received segment");
