@@ -31,7 +31,9 @@ Task<bool> NewShardCheck::detect_gap(NewShardCounts log) {
     if (file) checked_ = Decoder{file->bytes()}.le<std::uint64_t>();
     saved_ = checked_;
   }
-  if (checked_ > log.logged) checked_ = 0;  // a metadata recovery has restarted the log
+  // A metadata recovery restarts the log. If that goes unnoticed here, the recovery's full check
+  // covers the skipped entries.
+  if (checked_ > log.logged) checked_ = 0;
   if (checked_ >= log.confirmed) co_return false;
   checked_ = log.confirmed;
   co_return true;
@@ -87,7 +89,8 @@ Task<Result<void>> NewShardCheck::check_batch() {
   co_return Result<void>{};
 }
 
-// A shard that was deleted, replaced or moved to another node is not missing.
+// A shard that was deleted, replaced or moved to another node is not missing. One whose lookup
+// fails counts as missing, which at worst causes a needless repair.
 Task<Result<bool>> NewShardCheck::is_missing(NewShard shard) {
   const Instant deadline = env_.clock.now() + kNewShardsTimeout;
   const std::vector<DriveId> holders =
