@@ -333,7 +333,9 @@ bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefi
 // A key for one prefix, or only for uploads, cannot list the top level of its bucket, but may
 // locate it. A grant on all buckets, such as s3:Get*, does not reveal their names.
 bool Permit::may_see(const access::BucketAccess& listed) {
-  if (may_list(listed, "")) return true;
+  const Decision listing = decide({"s3:ListBucket", listed}, {.prefix = ""});
+  if (listing.is_allowed()) return true;
+  if (listing.reason == Decision::Reason::explicit_deny) return false;
   return state_->lists_own_buckets() && decide({"s3:GetBucketLocation", listed}, {}).is_allowed() &&
          !decide({"s3:GetBucketLocation", *bucket_}, {}).is_allowed();
 }
