@@ -182,12 +182,15 @@ void print_urls(const node::Config& config) {
 
 // Whether the operator has given the systemd service another user or further groups.
 bool has_custom_service_user() {
-  const std::string unit = "/etc/systemd/system/predastore.service";
-  std::vector<std::string> files{unit};
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry{unit + ".d", error}, last; !error && entry != last;
-       entry.increment(error))
-    files.push_back(entry->path().string());
+  std::vector<std::string> files;
+  for (const char* const base : {"/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"}) {
+    const std::string unit = fmt::format("{}/systemd/system/predastore.service", base);
+    files.push_back(unit);
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry{unit + ".d", error}, last;
+         !error && entry != last; entry.increment(error))
+      files.push_back(entry->path().string());
+  }
   for (const std::string& file : files) {
     const auto text = node::load_text(file);
     if (!text) continue;

@@ -348,8 +348,10 @@ TEST_F(Authorization, cluster_options_open_new_buckets_and_filter_listings) {
 TEST_F(Authorization, a_new_cluster_lists_only_the_buckets_of_a_limited_key) {
   ASSERT_EQ(code("PUT", "/hidden"), "200 ");
   const std::string lists = statement("Allow", "s3:ListBucket", "bucket");
-  const std::string excludes = lists + "," + statement("Allow", "s3:*", "hid*") + "," + statement("Deny", "s3:ListBucket", "hidden");
-  for (const std::string& grant : {lists, excludes, statement("Allow", "s3:GetBucketLocation", "bucket")}) {
+  const std::string excludes = lists + "," + statement("Allow", "s3:*", "hid*") + "," +
+                               statement("Deny", "s3:ListBucket", "hidden");
+  for (const std::string& grant :
+       {lists, excludes, statement("Allow", "s3:GetBucketLocation", "bucket")}) {
     const auto listing = send_as(add_user(grant), "GET", "/");
     EXPECT_EQ(listing.at("Buckets/Bucket/Name"), "bucket");
     EXPECT_THAT(listing.body, Not(HasSubstr("hidden")));
