@@ -16,7 +16,7 @@ namespace predastore {
 inline constexpr std::size_t kDirectReadMinBytes = 128 * 1024;
 
 // Selects the large reads of a drive that fill the page cache: one for each `kFillAfter` that
-// direct reads have taken. So a slow or overloaded drive caches most of what is read, and a fast
+// direct reads have taken. So a slow or overloaded drive soon caches what is read, and a fast
 // one only what is read often. Any thread.
 class CacheAdmission {
  public:

@@ -19,6 +19,7 @@
 
 #include "env/direct_read.h"
 #include "env/disk_identity.h"
+#include "env/huge_pages.h"
 #include "env/kernel.h"
 #include "env/large_folios.h"
 #include "env/no_atime.h"
@@ -466,7 +467,7 @@ bool CacheView::has(std::uint64_t offset_bytes, std::size_t size_bytes) const {
     return size_bytes > 0 &&
            cached_pages(counted_fd_, offset_bytes - skip, skip + size_bytes) == count;
   if (size_bytes == 0 || offset_bytes + size_bytes > size_) return false;
-  std::array<unsigned char, kCachedReadMax / kBlockBytes + 2> pages;  // none is smaller
+  std::array<unsigned char, kHugePageBytes / kBlockBytes + 2> pages;  // none is smaller
   if (count > pages.size()) return false;
   void* const first = static_cast<std::byte*>(begin_) + (offset_bytes - skip);
   if (::mincore(first, count * page_bytes(), pages.data()) != 0) return false;
