@@ -78,7 +78,7 @@ set(CMAKE_PCH_PROLOGUE "")
 # predastore_precompile(TARGET LEVEL HEADER) makes TARGET use cmake/precompiled/HEADER.h. gcc stores the optimization options in a
 # precompiled header, so each level needs its own. A file-by-file build uses none, and thus detects missing includes.
 function(predastore_precompile target level header)
-  if(NOT PREDASTORE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR is_instrumented)
+  if(NOT PREDASTORE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR PREDASTORE_SANITIZE)
     return()
   endif()
   set(owner precompiled_${level}_${header})

@@ -1,7 +1,10 @@
 # Compiler options: optimization, warnings, sanitizers, hardening and profiles.
 set(CMAKE_CXX_FLAGS_RELEASE -O2)
+if(PREDASTORE_SANITIZE_THREADS)
+  set(CMAKE_CXX_FLAGS_RELEASE -O1)
+endif()
 # The levels of predastore_optimize. Hot folders keep the options of the build type.
-if(NOT is_instrumented)
+if(NOT PREDASTORE_SANITIZE)
   set(optimization_warm $<$<CONFIG:Release>:-O1>)
   set(optimization_cold $<$<CONFIG:Release>:-Og>)
   set(optimization_long_test $<$<CONFIG:Release>:-Og>)
@@ -50,7 +53,7 @@ endif()
 
 if(PREDASTORE_SANITIZE_THREADS)
   # gcc warns that it does not know fences, which Boost has where it also has atomics.
-  target_compile_options(predastore_options INTERFACE -fsanitize=thread -O1 -Wno-tsan)
+  target_compile_options(predastore_options INTERFACE -fsanitize=thread -Wno-tsan)
   target_link_options(predastore_options INTERFACE -fsanitize=thread)
 endif()
 
