@@ -46,7 +46,7 @@ class HomeServer(unittest.TestCase):
         machines.kill(1)
         shell.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
         adopt, start = manual.steps("guides/metadata.md", "A machine was reinstalled")
-        drives = "/mnt/hdd1 /mnt/hdd2 /mnt/hdd3 --secret-file /mnt/safe/secret"
+        drives = "/mnt/hdd[123] --allow-missing-drives --secret-file /mnt/safe/secret"
         shell.run(adopt.commands.replace("/var/lib/predastore", drives))
         shell.install_certificate()
         shell.run(start)
