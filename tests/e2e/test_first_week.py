@@ -30,6 +30,7 @@ class WithoutServer(CommandTest):
             ("bucket lifecycle add", "Did you mean `predastore lifecycle create`?"),
             ("replication set data", "either BUCKET and RULE"),
             ("replication set data all --rate 1MiB", "applies to all buckets"),
+            ("cluster init --host 127.0.0.1 --s3-port 7800 --dir data", "cannot share port 7800"),
             ("node token 'n4;id' --host 127.0.0.4", "a node name has"),
             ("node add 'n4;id' --host 127.0.0.4 --ca ca --out n4", "a node name has"),
             ("cluster init --node-name 'n 1' --host 127.0.0.1 --dir data", "a node name has"),
@@ -89,6 +90,14 @@ class OneNode(CommandTest):
             self.assertEqual(json.loads(self.output(prefix + "replication ls data --json")), {})
         self.output("replication set --rate 1MiB")
 
+    def test_commands_report_what_they_replace(self):
+        self.start()
+        publish = "bucket set data --public-folder "
+        self.assertNotIn("note:", self.output(publish + "images"))
+        self.assertIn("removed images/ from", self.output(publish + "docs"))
+        self.assertIn("omits the bucket's name", self.output(publish + "data/docs"))
+        self.assertIn("discarded", self.output("ring revert"))
+
     def test_a_second_server_reports_the_first_or_succeeds_it(self):
         self.start()
         text = self.output("server data", 1)
@@ -104,7 +113,9 @@ class Tokens(CommandTest):
     def test_an_unused_token_is_no_machine(self):
         self.start()
         token = "node token n3 --host 127.0.0.3 --out n3.token"
-        self.output("node token n2 --host 127.0.0.2")
+        taken = self.output(f"node token n2 --host 127.0.0.1 --s3-port {self.port}")
+        self.assertIn("running node n1 already uses", taken)
+        self.assertNotIn("warning", self.output("node token n2 --host 127.0.0.2"))
         self.output(token)
         self.wait_for_warning("node n3 is not up")
         self.s3.put_object(Bucket="data", Key="stamps-the-log")
@@ -139,6 +150,8 @@ class Tokens(CommandTest):
         self.assertEqual(join("n2", "--yes"), 0)
         self.output("node token n3 --host 10.9.0.3 --out token")
         self.assertIn("for another machine", self.output("node join --token token --dir n3"))
+        self.output("node token n4 --host 10.9.0.4 --out token")
+        self.assertIn("first three running nodes", self.output("node join --token token --dir n4"))
 
     def test_the_ca_key_alone_is_enough_to_add_a_node(self):
         self.output(f"cluster init --host 127.0.0.1 --s3-port {self.port} --dir data")

@@ -216,6 +216,29 @@ void warn_without_redundancy(std::string_view rs, const std::string& bucket) {
              bucket);
 }
 
+void note_bucket_in_folders(const std::string& bucket,
+                            const std::optional<std::vector<std::string>>& folders) {
+  if (!folders) return;
+  for (const std::string& folder : *folders) {
+    if (folder.starts_with(bucket + "/"))
+      fmt::print(stderr,
+                 "note: this publishes s3://{}/{}. A folder omits the bucket's name and the slash "
+                 "after it\n",
+                 bucket, printable(folder));
+  }
+}
+
+void note_replaced_folders(const api::Bucket& before, const api::Bucket& after) {
+  if (!before.public_folders || !after.public_folders) return;
+  for (const std::string& folder : *before.public_folders) {
+    if (std::ranges::count(*after.public_folders, folder) == 0)
+      fmt::print(stderr,
+                 "note: removed {} from the public folders. To keep several, pass --public-folder "
+                 "for each in one command\n",
+                 folder);
+  }
+}
+
 int bucket_create(const ClusterChoice& cluster, const std::string& name, const std::string& account,
                   api::BucketSettings settings, const CorsOptions& cors, bool is_confirmed) {
   settings.cors = cors.rules();
@@ -234,6 +257,7 @@ int bucket_create(const ClusterChoice& cluster, const std::string& name, const s
       return fail(kExitFailed, fmt::format("bucket {} already exists", name));
   }
   if (settings.rs) warn_without_redundancy(*settings.rs, name);
+  note_bucket_in_folders(name, settings.public_folders);
   if (cluster.is_json()) return call_cluster(cluster, api::kGetBucket, {name}).print_json();
   fmt::print("created bucket {}\n", name);
   return kExitOk;
@@ -262,7 +286,15 @@ int bucket_set(const ClusterChoice& cluster, const std::string& name, api::SetBu
   if (!is_confirmed && request.object_lock == true)
     return fail(kExitUsage,
                 "Object Lock and versioning could never be turned off again. Confirm with --yes");
+  api::Bucket before;
+  if (request.public_folders) {
+    const auto stored = call_cluster(cluster, api::kGetBucket, {name});
+    if (stored.exit_code != kExitOk) return stored.exit_code;
+    before = stored.body;
+  }
   const auto reply = call_cluster(cluster, api::kSetBucket, {name}, request);
+  note_replaced_folders(before, reply.body);
+  if (reply.exit_code == kExitOk) note_bucket_in_folders(name, request.public_folders);
   if (request.rs) warn_without_redundancy(reply.body.rs, name);
   if (reply.body.quota_bytes > 0 && request.quota == std::to_string(reply.body.quota_bytes))
     fmt::print(stderr,

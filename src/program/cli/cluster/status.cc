@@ -346,6 +346,9 @@ std::string tolerance_text(const api::Status& all) {
                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
   std::string parts = all.may_fail;
   if (parts.empty()) return out;
+  if (constexpr std::string_view kNoMore = "nothing more"; parts.starts_with(kNoMore))
+    return fmt::format("{}\nno further node or drive may fail{}", out,
+                       parts.substr(kNoMore.size()));
   if (const std::size_t at = parts.find(kNoNode);
       is_single && at != std::string::npos && parts.find("; no node yet") != at)
     parts.erase(at, kNoNode.size());

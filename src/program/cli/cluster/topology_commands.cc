@@ -209,6 +209,11 @@ void print_ring(bool is_dry_run, const api::RingState& ring) {
                ring.staged->sum);
 }
 
+void print_reverted_ring(const api::RingState& ring) {
+  fmt::print("discarded any staged changes\n");
+  print_ring(false, ring);
+}
+
 int assign_node(const ClusterChoice& cluster, const api::AssignNode& request) {
   return call_cluster(cluster, api::kAssignNode, {}, request)
       .print(cluster, std::bind_front(print_ring, request.dry_run));
@@ -257,7 +262,8 @@ void add_ring(Command& root) {
                                  "Identify the staged changes by version instead of --sum");
   add_consent_options(apply, request);
 
-  ClusterCommand{ring, "revert", "Discard the staged changes"}.sends(api::kRevertRing, print_state);
+  ClusterCommand{ring, "revert", "Discard the staged changes"}.sends(api::kRevertRing,
+                                                                     print_reverted_ring);
   ClusterCommand{ring, "rebalance", "Start a job that moves misplaced shards"}.runs(rebalance);
   ring.footer(
       "EXAMPLES\n"

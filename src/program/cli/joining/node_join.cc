@@ -180,6 +180,20 @@ Result<void> add_identity(const node::Config& like, const procedures::JoinToken&
   return {};
 }
 
+// Not an error: a replacement may get its token while its predecessor still runs.
+void warn_of_shared_address(const node::NodeEntry& entry, const api::NodeList& members) {
+  for (const api::RegisteredNode& member : members.nodes) {
+    if (member.up != true ||
+        (member.cluster_address != entry.cluster_address && member.s3_address != entry.s3_address &&
+         member.admin_address != entry.admin_address))
+      continue;
+    fmt::print(stderr,
+               "warning: the running node {0} already uses this host and port. Unless {1} replaces "
+               "{0}, repeat the command with the new machine's --host, or with other ports\n",
+               member.name, entry.name);
+  }
+}
+
 bool holds_earlier_token(const std::string& file, const procedures::JoinToken& token) {
   std::error_code error;
   if (!fs::is_regular_file(fs::symlink_status(file, error))) return false;
@@ -422,6 +436,11 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
         config == procedures::kInstalledConfig ? "" : " --config " + shell_word(config));
   } else {
+    // The token does not show which of its peers have joined.
+    const auto voters = std::ranges::count_if(token.peers, &node::NodeEntry::has_meta);
+    if (token.is_rs_automatic && static_cast<std::size_t>(voters) < cluster::kAutomaticNodes)
+      fmt::print(
+          "the first three running nodes receive data automatically. Only for a later one:\n");
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
         "      an operator certificate (PREDASTORE_OPERATOR):\n"
@@ -471,6 +490,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
       fmt::print(stderr, "revoked the unused token of node {} at {}\n", listed.name,
                  listed.cluster_address);
   }
+  warn_of_shared_address(token.node, answer.body);
   if (options.out.empty()) {
     fmt::print("{}\n", line);
   } else if (!creates_file) {

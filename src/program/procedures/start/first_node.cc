@@ -56,6 +56,11 @@ bool has_same_settings(ConfigFiles& disk, const std::string& directory, NodeFile
 }
 
 Result<void> check(const FirstNode& wanted) {
+  if (wanted.address.s3_port == wanted.address.admin_port)
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format("S3 and the admin API cannot share port {}. Choose another S3 port",
+                    wanted.address.s3_port));
   if (!wanted.rs || wanted.rs->width() == 1) return {};
   return make_error(ErrorCode::InvalidArgument,
                     fmt::format("{} needs {} nodes, but a new cluster has one. Omit --rs: the "
