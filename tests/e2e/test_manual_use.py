@@ -102,12 +102,12 @@ class Guides(ManualTest):
             self.assertIn("AccessDenied", self.reader.run(f'curl -sS "$AWS_ENDPOINT_URL/{path}"'))
 
     def test_a_bucket_policy_admits_a_user_and_limits_locks(self) -> None:
-        self.s3.create_bucket(Bucket="invoices", ObjectLockEnabledForBucket=True)
-        self.reader.run("predastore user create auditor")
-        store, check = manual.steps(TASKS, "Set a bucket policy")
+        create, store, check = manual.steps(TASKS, "Set a bucket policy")
+        self.reader.run(create)
         self.reader.run(check.commands, codes=(1,))
         self.reader.run(store)
         self.reader.run(check)
+        self.reader.run("predastore bucket set invoices --object-lock on --yes")
 
         def lock(days: int) -> None:
             end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days)
