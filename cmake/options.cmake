@@ -65,7 +65,7 @@ endif()
 
 # A profile applies only to the folders in which requests spend their time. All others keep the command lines of build/release, so
 # the compiler cache serves them. The profile of X.o is X.gcda in the same directory.
-set(profiled_folders base digest model env telemetry http s3wire net rpc raft meta segment shard chunk object s3)
+set(profiled_folders base digest model env telemetry http s3wire net rpc segment shard chunk object s3)
 if(PREDASTORE_PROFILE STREQUAL "record")
   set(optimization_profiled -fprofile-generate -fprofile-update=prefer-atomic)
   add_link_options(-fprofile-generate)

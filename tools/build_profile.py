@@ -28,7 +28,7 @@ LOADS = (
     "list --size 0 --duration 1s --objects 1000",
 )
 MTUS = (1500, 65536)  # QUIC divides its large packets only on the first path
-BUSY_FOLDERS = ("http", "net", "meta", "s3")
+BUSY_FOLDERS = ("http", "net", "s3")
 
 
 def free_demo_port() -> int:
