@@ -1,5 +1,6 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
+#include <rocksdb/io_status.h>
 #include <rocksdb/options.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/utilities/checkpoint.h>
@@ -199,7 +200,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     }
     rocksdb::WriteOptions options;
     options.disableWAL = !use_wal_;
-    const rocksdb::Status status = write_unless_stopped(*db_, options, changes);
+    rocksdb::Status status = write_unless_stopped(*db_, options, changes);
+    while (is_recovering_from(status) && monitor_->wait_for_means())
+      status = write_unless_stopped(*db_, options, changes);
     if (!status.ok()) return damage_.error_of(status, "write");
     return {};
   }
@@ -311,6 +314,14 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
  private:
   std::atomic<std::uint64_t>& row_counter() const {
     return use_wal_ ? rows_read().drive_index : rows_read().metadata;
+  }
+  // After a sync has failed for lack of memory or space, RocksDB rejects writes until it has
+  // repeated the flush. Callers treat a failed write as permanent. RocksDB 7 may not resume after
+  // ENOSPC.
+  bool is_recovering_from(const rocksdb::Status& status) const {
+    if (status.severity() != rocksdb::Status::kHardError) return false;
+    if (status.IsNoSpace()) return ROCKSDB_MAJOR >= 9 && space_->waits;
+    return rocksdb::status_to_io_status(rocksdb::Status{status}).GetRetryable();
   }
   Result<void> prepare_flush() {
     PREDA_CHECK(check_can_flush());
