@@ -123,11 +123,14 @@ class FromMinio(IamTest):
 
     def check_bucket_listings(self) -> None:
         stores = (self.minio.store, Store.of(self.cluster))
+        self.assertEqual(self.status_for("plain-actions", ""), 200)
+        self.command("cluster", "set", "--list-own-buckets", "off")
         self.assertEqual(self.status_for("plain-actions", ""), 403)
-        self.command("cluster", "set", "--minio-clients", "on")
-        for key_id in ("readwrite", "plain-actions", "suffix-objects", "get-wildcard"):
-            there, here = (with_key(store, key_id).buckets() for store in stores)
-            self.assertEqual(here, there, key_id)
+        for option in ("--minio-clients", "--list-own-buckets"):
+            self.command("cluster", "set", option, "on")
+            for key_id in ("readwrite", "plain-actions", "suffix-objects", "get-wildcard"):
+                there, here = (with_key(store, key_id).buckets() for store in stores)
+                self.assertEqual(here, there, (option, key_id))
 
     def check_that_nobody_can_administer(self) -> None:
         for key_id in ("consoleAdmin", "any-action", "svc-root"):
