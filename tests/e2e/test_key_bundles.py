@@ -13,6 +13,7 @@ from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
 from keyrings import confirm_secret, keys_in, outcome
 from lost_metadata import wait_for_recovery_point
+from observe import only_a_drive_may_fail
 from test_sealed_secrets import files_with
 
 HEADER = b"predastore-encrypted"
@@ -87,7 +88,7 @@ class KeyBundles(DeclaredServerTest):
         self.start("abc", {})
         self.confirm()
         self.wait_encrypted()
-        self.wait_for_status_text("any 1 drive;")
+        self.wait_for_status(only_a_drive_may_fail)
         kill(self.server)
         subprocess.run(["mount", "-oremount,ro", self.base / "b"], check=True)
         self.start("abc", {})
@@ -110,13 +111,13 @@ class KeyBundles(DeclaredServerTest):
         self.create("abc")
         self.confirm()
         self.wait_encrypted()
-        self.wait_for_status_text("any 1 drive;")
+        self.wait_for_status(only_a_drive_may_fail)
         kill(self.server)
         self.mount("a")
         self.assertIn("PREDASTORE_RECOVERY_SECRET_FILE", self.execute(self.server.args, {}).stderr)
         self.assertEqual(list((self.base / "a").iterdir()), [])
         self.start("abc", self.secret)
-        self.wait_for_status_text("any 1 drive;")
+        self.wait_for_status(only_a_drive_may_fail)
         kill(self.server)
         self.start("abc", {})
         self.ledger.verify(self.s3)
@@ -134,7 +135,7 @@ class KeyBundles(DeclaredServerTest):
         self.start("abc", {"LD_PRELOAD": library, "FAILING_DRIVES": orders})
         self.confirm()
         self.wait_encrypted()
-        self.wait_for_status_text("any 1 drive;")
+        self.wait_for_status(only_a_drive_may_fail)
         orders.write_text(f"eio {self.base}/a\n")
         self.repeat_until_logged(uploads, "the node starts from")
         self.wait_for("the failover ends", uploads)
@@ -155,7 +156,7 @@ class KeyBundles(DeclaredServerTest):
         self.ledger.verify(self.s3)
 
     def recover_from_the_last_drive(self):
-        self.wait_for_status_text("any 1 drive;")
+        self.wait_for_status(only_a_drive_may_fail)
         kill(self.server)
         self.mount("a")
         self.mount("b")

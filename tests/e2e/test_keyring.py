@@ -10,6 +10,7 @@ import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, Ledger
 from keyrings import SSE_S3, keys_in, outcome, put_objects
+from observe import only_a_drive_may_fail
 
 
 def random_key() -> str:
@@ -51,7 +52,7 @@ class OneMachine(DeclaredServerTest):
         keys = keys_in(self.base / "a/keyring")
         self.assertEqual(len(keys), 1)
         for drive in "abc":
-            self.wait_for_status_text("any 1 drive;")
+            self.wait_for_status(only_a_drive_may_fail)
             self.stop()
             shutil.rmtree(self.base / drive)
             (self.base / drive).mkdir()

@@ -172,7 +172,7 @@ class DivergedCopies(Procedure):
         self.first.run("systemctl restart predastore")
 
     def wait_for_copies(self) -> None:
-        self.first.wait("predastore status | grep 'any 1 drive; no node'", seconds=600)
+        self.first.wait("predastore status --json | grep 'any 1 drive; no node'", seconds=600)
 
     def choose(self, index: int, obstacle: str = "") -> None:
         """`obstacle` is the log message of a server that needs the confirmation."""
