@@ -17,7 +17,7 @@ from common.report import say
 from common.stores import BUCKET, Store
 
 CLIENTS = 8
-WARM_PASSES_MAX = 30
+WARM_PASSES_MAX = 12
 READS = ("first read", "second read", "third and fourth read", "third and fourth read")
 UNTIMED = "--duration=1h"
 FIELDS = {"MiB/s": "mib_per_s", "requests/s": "requests_per_s", "keys/s": "items_per_s"}
@@ -75,7 +75,7 @@ def catalogue(size_mib: int, count: int, seconds: int) -> dict[str, Workload]:
     uploads = f"--size={size_mib}MiB {UNTIMED} --requests"
     one, some, many = (f"--concurrency={clients} {timed}" for clients in (1, 16, 64))
     return {
-        "get": Workload(get, f"get {ordered}={4 * count}", large, 4 * stored),
+        "get": Workload(get, f"get {ordered}={2 * count}", large, 2 * stored),
         "ranges": Workload("GET in 8 MiB ranges",
                            f"ranged --range-size=8MiB {ordered}={stored // 4}", large, 2 * stored),
         "cold": Workload(f"{get}, cold", f"get {ordered}={count}", large, stored, is_cold=True),
