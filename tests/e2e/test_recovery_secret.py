@@ -83,8 +83,7 @@ class OneMachine(OneServerTest):
         self.assertIn("written off", message)
         self.assertNotIn("retry", message)
         self.wait_for_problem("NOT readable in: data", code="key_written_off")
-        self.wait_for("the headline names the loss", lambda: (
-            "EXCEPT under written-off keys" in self.cli("status", check=False).stdout))
+        self.wait_for_status_text("EXCEPT under written-off keys")
         self.cli("kms", "export", "export")
         self.cli("kms", "import", "export")
         self.assertIn("may be lost", self.problems(code="recovery_secret"))
