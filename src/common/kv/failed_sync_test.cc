@@ -59,9 +59,14 @@ bool write_after_failed_sync(const std::string& directory, int error, int succes
   EXPECT_TRUE(put("before"));
   sync_fault().successes_left = successes;
   sync_fault().error = error;
-  const bool has_failed = !store->flush();
-  // After ENOMEM, it is a failed recovery that stops writes.
-  if (has_failed && error == ENOMEM) {
+  auto flushed = std::async(std::launch::async, [&store] { (void)store->flush(); });
+  EXPECT_TRUE(holds_within_a_minute([&flushed] {
+    return sync_fault().successes_left < 0 ||
+           flushed.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
+  }));
+  const bool has_failed = sync_fault().successes_left < 0;
+  // It is a failed recovery that stops writes.
+  if (has_failed) {
     EXPECT_TRUE(holds_within_a_minute([] { return sync_fault().successes_left <= -3; }));
   }
   auto written = std::async(std::launch::async, put, "during");
@@ -73,6 +78,7 @@ bool write_after_failed_sync(const std::string& directory, int error, int succes
   if (written.wait_for(std::chrono::minutes{1}) != std::future_status::ready)
     options.monitor->give_up();
   EXPECT_TRUE(written.get());
+  flushed.get();
   EXPECT_TRUE(holds_within_a_minute([&store] { return store->flush().has_value(); }));
   store.reset();
   store = open_rocks(options).value();
@@ -93,12 +99,9 @@ void fail_each_sync_of_a_flush(int error) {
 }
 
 // RocksDB 7 does not reliably resume after a failed atomic flush.
-TEST(RocksWithFailingSyncs, writes_outlast_a_shortage_of_memory_or_space) {
+TEST(RocksWithFailingSyncs, writes_outlast_a_shortage_of_memory) {
   if (rocksdb::GetRocksVersionAsString().starts_with("7.")) GTEST_SKIP() << "needs RocksDB 9";
-  for (const int error : {ENOMEM, ENOSPC}) {
-    SCOPED_TRACE(error);
-    fail_each_sync_of_a_flush(error);
-  }
+  fail_each_sync_of_a_flush(ENOMEM);
 }
 
 }  // namespace

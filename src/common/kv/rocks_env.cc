@@ -35,8 +35,8 @@ IOStatus status_of(const Result<void>& result) {
 }
 
 // RocksDB takes most errors for the end of the database, so what fails for want of descriptors or
-// memory is done again until it works. A sync cannot be done again: RocksDB repeats the whole flush
-// or compaction when the error is marked as retryable.
+// memory is done again until it works. A file's sync cannot be done again: RocksDB repeats the
+// whole flush or compaction when the error is marked as retryable.
 template <class Call>
 IOStatus with_means(IoMonitor& monitor, Call call) {
   for (;;) {
@@ -152,10 +152,9 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
     if (const auto available = monitor_->available(); !available) return status_of(available);
     if (is_temporary_process()) return IOStatus::OK();
     const IoMonitor::Call call{*monitor_, "sync directory"};
-    errno = 0;
-    IOStatus status = FSDirectoryWrapper::FsyncWithDirOptions(options, context, what);
-    if (!status.ok()) status.SetRetryable(is_want_of_means(errno));
-    return status;
+    // RocksDB 9.11 never recovers from a failure of this step of an atomic flush.
+    return with_means(
+        *monitor_, [&] { return FSDirectoryWrapper::FsyncWithDirOptions(options, context, what); });
   }
 
  private:

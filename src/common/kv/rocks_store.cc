@@ -315,12 +315,10 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   std::atomic<std::uint64_t>& row_counter() const {
     return use_wal_ ? rows_read().drive_index : rows_read().metadata;
   }
-  // After a sync has failed for lack of memory or space, RocksDB rejects writes until it has
-  // repeated the flush. Callers treat a failed write as permanent. RocksDB 7 may not resume after
-  // ENOSPC.
-  bool is_recovering_from(const rocksdb::Status& status) const {
-    if (status.severity() != rocksdb::Status::kHardError) return false;
-    if (status.IsNoSpace()) return ROCKSDB_MAJOR >= 9 && space_->waits;
+  // After a sync has failed for lack of memory, RocksDB rejects writes until it has repeated the
+  // flush. Callers treat a failed write as permanent.
+  static bool is_recovering_from(const rocksdb::Status& status) {
+    if (status.severity() != rocksdb::Status::kHardError || status.IsNoSpace()) return false;
     return rocksdb::status_to_io_status(rocksdb::Status{status}).GetRetryable();
   }
   Result<void> prepare_flush() {
