@@ -112,13 +112,15 @@ Task<LoopLocalShards::Leased> LoopLocalShards::read_leased(FetchRequest request,
   Records records;
   records.write_id = held->entry.stamp.write_id;
   PREDA_CO_TRY(records.budget, co_await held->readers->reserve(env_, pieces, deadline));
-  for (const Extent& extent : pieces) {
+  for (std::span<const Extent> rest = pieces; !rest.empty();) {
+    const std::span<const Extent> adjacent = take_adjacent(rest);
+    const Extent& extent = adjacent.front();
     const std::shared_ptr<File> file = held->file(extent.file_id);
     if (!file) co_return std::optional<Records>{};
     ReadHints hints = is_continued ? held->hints_for(extent) : ReadHints{};
     hints.pool = pool_.get();
-    CheckedPiece piece{*file, held->key, held->entry, extent, is_checked_whole, records.crc32};
-    co_await piece.read(hints);
+    CheckedPiece piece{*file, held->key, held->entry, adjacent, is_checked_whole};
+    co_await piece.read(hints, records);
     if (piece.failure || piece.damage != nullptr) {
       leases_.erase(request.key);
       auto report = [&] { return report_leased_read(held.get(), &extent, &piece); };
@@ -126,10 +128,8 @@ Task<LoopLocalShards::Leased> LoopLocalShards::read_leased(FetchRequest request,
       if (error.code == ErrorCode::Corruption) co_return error;
       co_return std::optional<Records>{};
     }
-    records.crc32 = piece.headers_crc32;
-    held->readers->count_read(piece.bytes.size());
-    records.bytes.append(std::move(piece.bytes));
   }
+  held->readers->count_read(records.bytes.size());
   co_return std::optional<Records>{std::move(records)};
 }
 

@@ -89,6 +89,35 @@ TEST_F(LoopLocalShardsTest, a_read_error_counts_once_against_the_drive) {
   EXPECT_EQ(machine_.damage.size(), 1U);
 }
 
+// Compression gives each segment its own size, and a single upload is written in small groups.
+TEST_F(LoopLocalShardsTest, adjacent_extents_take_one_read) {
+  std::vector<Segment> segments;
+  auto writer =
+      machine_.run(gate_->begin(key_of(2), stamp_of(2), RoleSet{}, machine_.soon())).value();
+  for (std::uint32_t i = 0; i < 15; ++i) {
+    segments.push_back(segment_of(2, i, 50'000 + i));
+    segments.back().codec = 1;
+    segments.back().logical_size_bytes = kSegmentSizeBytes;
+    ASSERT_TRUE(machine_.run(writer->append({segments.back()}, machine_.soon())));
+    machine_.settle();
+  }
+  ASSERT_TRUE(machine_.run(writer->commit(machine_.soon())));
+  int reads = 0;
+  machine_.disk.fault = [&reads](std::string_view operation, const std::string&) {
+    reads += operation == "read" ? 1 : 0;
+    return Result<void>{};
+  };
+  const auto expect_one_read = [&](auto& shards) {
+    const auto fetched =
+        machine_.run(shards.fetch(key_of(2), WriteId{2}, SegmentIndex{0}, 15, machine_.soon()));
+    EXPECT_TRUE(fetched && same(*fetched, segments));
+    EXPECT_EQ(std::exchange(reads, 0), 1);
+  };
+  expect_one_read(*shards_);
+  expect_one_read(*gate_);
+  machine_.disk.fault = nullptr;
+}
+
 TEST_F(LoopLocalShardsTest, all_loops_share_the_read_budget) {
   auto at_home = machine_.run(
       gate_->fetch_records(key_of(1), WriteId{1}, SegmentIndex{0}, 15, machine_.soon()));

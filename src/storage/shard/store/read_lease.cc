@@ -1,6 +1,7 @@
 #include "shard/store/read_lease.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "model/limits.h"
 #include "segment/checksum.h"
@@ -30,18 +31,13 @@ std::shared_ptr<File> ReadLease::file(ShardFileId id) const {
   return found == files.end() ? nullptr : found->second.lock();
 }
 
-// Consecutive groups of one upload are separated only by padding.
 ReadHints ReadLease::hints_for(const Extent& piece) const {
   ReadHints hints;
-  ShardFileId file_id;
-  for (const Extent& extent : entry.extents) {
-    if (extent.file_id != file_id ||
-        round_up_to_block(extent.offset_bytes) != round_up_to_block(hints.extent_end_bytes)) {
-      if (extent.first > piece.first) break;
-      file_id = extent.file_id;
-      hints.extent_begin_bytes = extent.offset_bytes;
-    }
-    hints.extent_end_bytes = extent.offset_bytes + extent.count * extent.record_size_bytes();
+  for (std::span<const Extent> rest = entry.extents;
+       !rest.empty() && rest.front().first <= piece.first;) {
+    const std::span<const Extent> adjacent = take_adjacent(rest);
+    hints.extent_begin_bytes = adjacent.front().offset_bytes;
+    hints.extent_end_bytes = end_of(adjacent.back());
   }
   return hints;
 }
@@ -67,6 +63,17 @@ std::vector<Extent> pieces_of(const IndexEntry& entry, SegmentIndex first, std::
     if (piece.count < wanted) break;
   }
   return pieces;
+}
+
+// A new extent starts with each group of an upload, and with each segment of another stored size.
+std::span<const Extent> take_adjacent(std::span<const Extent>& rest) {
+  const auto follows = [](const Extent& last, const Extent& next) {
+    return next.file_id == last.file_id && next.offset_bytes >= end_of(last) &&
+           next.offset_bytes <= round_up_to_block(end_of(last));
+  };
+  std::size_t count = 1;
+  while (count < rest.size() && follows(rest[count - 1], rest[count])) ++count;
+  return std::exchange(rest, rest.subspan(count)).first(count);
 }
 
 Result<bool> append_segments(const LocalShards::Records& records, std::vector<Segment>& segments) {

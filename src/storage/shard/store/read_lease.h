@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "env/environment.h"
@@ -66,6 +67,14 @@ struct ReadLease {
 
 // The runs of records with the requested segments, as many as fit into one response.
 std::vector<Extent> pieces_of(const IndexEntry& entry, SegmentIndex first, std::uint16_t count);
+
+// The file offset that follows the last record.
+inline std::uint64_t end_of(const Extent& extent) {
+  return extent.offset_bytes + extent.count * extent.record_size_bytes();
+}
+
+// Removes and returns the leading pieces that only padding separates. `rest` must not be empty.
+std::span<const Extent> take_adjacent(std::span<const Extent>& rest);
 
 // Appends the segments of verified records. True if the size limit may have cut the records short.
 Result<bool> append_segments(const LocalShards::Records& records, std::vector<Segment>& segments);

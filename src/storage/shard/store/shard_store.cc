@@ -380,15 +380,15 @@ Task<Result<ShardStore::Records>> ShardStore::read_records(ShardKey key, const I
   records.write_id = entry->stamp.write_id;
   PREDA_CO_TRY(records.budget, co_await readers_->reserve(env_, pieces, deadline));
   const ReadHints no_hints;
-  for (const Extent& extent : pieces) {
+  for (std::span<const Extent> rest = pieces; !rest.empty();) {
+    const std::span<const Extent> adjacent = take_adjacent(rest);
+    const Extent& extent = adjacent.front();
     PREDA_CO_TRY(const auto file, co_await open_piece(key, records.write_id, extent));
-    CheckedPiece piece{*file, key, *entry, extent, is_checked_whole, records.crc32};
-    co_await piece.read(no_hints);
+    CheckedPiece piece{*file, key, *entry, adjacent, is_checked_whole};
+    co_await piece.read(no_hints, records);
     if (piece.failure || piece.damage != nullptr) co_return report_read(key, *entry, extent, piece);
-    records.crc32 = piece.headers_crc32;
-    readers_->count_read(piece.bytes.size());
-    records.bytes.append(std::move(piece.bytes));
   }
+  readers_->count_read(records.bytes.size());
   co_return records;
 }
 
