@@ -17,11 +17,11 @@ class ThreadPool::State {
  public:
   void submit(Executor executor, std::function<void()> work, std::function<void()> done) {
     {
-      const std::lock_guard lock(mutex_);
+      std::unique_lock lock(mutex_);
       if (!is_given_up_) {
         const std::uint64_t id = ++last_id_;
         waiting_.emplace(id, Waiting{std::move(executor), std::move(done)});
-        add(Job{id, std::move(work)});
+        add(Job{id, std::move(work)}, std::move(lock));
         return;
       }
     }
@@ -29,14 +29,14 @@ class ThreadPool::State {
   }
 
   bool run(std::function<void()> work) {  // false: it came too late
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (is_stopping_) return false;
-    add(Job{0, std::move(work)});
+    add(Job{0, std::move(work)}, std::move(lock));
     return true;
   }
 
   void work() {
-    Sleeper self;
+    const auto self = std::make_shared<Sleeper>();
     std::unique_lock lock(mutex_);
     while (true) {
       while (!is_stopping_ && jobs_.empty()) sleep(self, lock);
@@ -61,7 +61,7 @@ class ThreadPool::State {
   void stop() {
     const std::lock_guard lock(mutex_);
     is_stopping_ = true;
-    while (!sleepers_.empty()) wake_one();
+    while (!sleepers_.empty()) take_sleeper()->woken.notify_one();
   }
 
   void give_up() {
@@ -95,25 +95,30 @@ class ThreadPool::State {
     bool is_woken = false;
   };
 
-  // All three with the lock held.
-  void add(Job job) {
+  // Notifies after unlocking. On a busy machine the woken thread preempts this one, and would
+  // immediately block on the mutex.
+  void add(Job job, std::unique_lock<std::mutex> lock) {
     jobs_.push_back(std::move(job));
-    if (!sleepers_.empty()) wake_one();
+    if (sleepers_.empty()) return;
+    const std::shared_ptr<Sleeper> sleeper = take_sleeper();
+    lock.unlock();
+    sleeper->woken.notify_one();
   }
-  void sleep(Sleeper& self, std::unique_lock<std::mutex>& lock) {
-    self.is_woken = false;
-    sleepers_.push_back(&self);
-    self.woken.wait(lock, [&self] { return self.is_woken; });
+  void sleep(const std::shared_ptr<Sleeper>& self, std::unique_lock<std::mutex>& lock) {
+    self->is_woken = false;
+    sleepers_.push_back(self);
+    self->woken.wait(lock, [&self] { return self->is_woken; });
   }
-  void wake_one() {  // the last to fall asleep, whose memory is still in the processor's cache
-    Sleeper& sleeper = *sleepers_.back();
+  // Selects the thread that ran last, whose memory is still in the CPU cache. Needs the lock.
+  std::shared_ptr<Sleeper> take_sleeper() {
+    std::shared_ptr<Sleeper> sleeper = std::move(sleepers_.back());
     sleepers_.pop_back();
-    sleeper.is_woken = true;
-    sleeper.woken.notify_one();
+    sleeper->is_woken = true;
+    return sleeper;
   }
 
   std::mutex mutex_;
-  std::vector<Sleeper*> sleepers_;
+  std::vector<std::shared_ptr<Sleeper>> sleepers_;
   std::deque<Job> jobs_;
   std::unordered_map<std::uint64_t, Waiting> waiting_;  // for jobs that wait or are under way
   std::uint64_t last_id_ = 0;                           // zero is of nobody
