@@ -111,6 +111,7 @@ class Restart(JoinedClusterTest):
         self.cluster.start_all()
         for node in (1, 2, 3):
             self.ledger.verify(self.cluster.boto3(node), "with a damaged shard file")
+        self.cluster.expect_log(victim.name, 2)
 
 
 if __name__ == "__main__":

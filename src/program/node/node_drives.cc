@@ -12,6 +12,7 @@
 #include "node/node.h"
 #include "node/node_parts.h"
 #include "shard/drives/move_room.h"
+#include "shard/store/shard_file.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -113,10 +114,12 @@ Task<Result<void>> Node::open_drives() {
   options.make_access = drives::guard_mounts(config(), options_.make_drive);
   options.store.open_index = options_.open_kv;
   options.store.on_damage = [this](const shard::Damage& damage) {
-    telemetry::log_warn("found damaged data on a drive", {{"drive", to_hex(damage.drive.span())},
-                                                          {"file", damage.file_id.value()},
-                                                          {"offset", damage.offset_bytes},
-                                                          {"detail", damage.detail}});
+    telemetry::log_warn("found damaged data on a drive",
+                        {{"drive", to_hex(damage.drive.span())},
+                         {"file", damage.file_id.value()},
+                         {"file_name", shard::shard_file_name(damage.file_id)},
+                         {"offset", damage.offset_bytes},
+                         {"detail", damage.detail}});
     if (damage.key && !damage.is_queued_by_scrub) note_damage(*damage.key);
   };
   connect_scrub(options.store);
