@@ -102,6 +102,8 @@ RunPlan RunPlan::draw(std::uint64_t seed, const Scenario& scenario) {
   if (has_copies) draw_growth(random, plan);
   if (!scenario.tunables) draw_machines(random, !has_operator(scenario), plan);
   plan.tunables.is_installed = true;
+  // Servers always run this check. Without it, the drive marks alone must find lost shards.
+  if (!scenario.tunables) plan.tunables.checks_new_shards = seed % 3 != 0;
   plan.tunables.first_level = std::max(plan.tunables.first_level, required_level(plan));
   return plan;
 }
