@@ -105,6 +105,9 @@ class Service(unittest.TestCase):
         original = "/etc/letsencrypt/live/s3.example.com/privkey.pem"
         shell.config.write_text(config.replace("s3.key", original))
         self.assertIn(f"predastore cannot read {original}", shell.run(validate.commands, (3,)))
+        named = shell.run("predastore config check /etc/predastore/predastore.toml")
+        self.assertIn("warning: the service's user", named)
+        self.assertNotIn(": good", named)
         shell.config.write_text(config)
         self.assertNotIn("warning", shell.run(validate))
         for step in (*restart, check):

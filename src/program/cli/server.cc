@@ -278,8 +278,11 @@ int config_check(const std::string& named_file, const std::string& directory, bo
   std::vector<std::string> warnings = node::exposed_secrets(*check.config);
   for (const std::string& shared : node::shared_file_systems(*check.config))
     warnings.push_back(shared);
-  for (const std::string& denied : check_access_of_service(*check.config))
-    (has_custom_service_user() ? warnings : errors).push_back(denied);
+  // A script may check a file before it sets the owners, or run the server as another user.
+  const bool requires_access = named_file.empty() && !has_custom_service_user();
+  const std::vector<std::string> denied = check_access_of_service(*check.config);
+  for (const std::string& message : denied)
+    (requires_access ? errors : warnings).push_back(message);
   const auto https = load_https_names(*check.config);
   if (is_json)
     return print_check_as_json(errors, warnings, https ? https->names : std::vector<std::string>{});
@@ -288,7 +291,8 @@ int config_check(const std::string& named_file, const std::string& directory, bo
   for (const std::string& warning : warnings)
     fmt::print(stderr, "{}: warning: {}\n", config_file, warning);
   if (!errors.empty()) return kExitConfig;
-  fmt::print("{}: good\n", config_file);
+  fmt::print("{}: {}\n", config_file,
+             denied.empty() ? "good" : "valid, but the user predastore cannot read all its files");
   return kExitOk;
 }
 
@@ -306,7 +310,8 @@ void add_config_commands(Command& root) {
   check.runs(config_check, file, directory, check.flag("--json", "Print JSON"));
   check.footer(
       "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
-      "Also verifies that keys match their certificates, and lists the names for HTTPS.");
+      "Also verifies that keys match their certificates, and lists the names for HTTPS.\n"
+      "A file that the service cannot read is an error, but only a warning if you name FILE.");
   config.footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
 }
 
