@@ -31,9 +31,6 @@ class WithoutServer(CommandTest):
             ("replication set data", "either BUCKET and RULE"),
             ("replication set data all --rate 1MiB", "applies to all buckets"),
             ("cluster init --host 127.0.0.1 --s3-port 7800 --dir data", "cannot share port 7800"),
-            ("node token 'n4;id' --host 127.0.0.4", "a node name has"),
-            ("node add 'n4;id' --host 127.0.0.4 --ca ca --out n4", "a node name has"),
-            ("cluster init --node-name 'n 1' --host 127.0.0.1 --dir data", "a node name has"),
         ):
             self.assertIn(message, self.output(line, 2))
 
@@ -133,6 +130,17 @@ class Tokens(CommandTest):
         self.assertIn("not been drained", self.output("node rm n3", 1))
         self.spawn([harness.BINARY, "server", "--config", "n3/predastore.toml"], {}, "n3")
         self.wait_for_status(nodes_up=2, state="healthy")
+
+    def test_an_unusual_node_name_gets_a_warning_and_quotes(self):
+        self.start()
+        for line in (
+            "cluster init --node-name 'n 1' --host 127.0.0.5 --dir other",
+            "node token 'n2;id' --host 127.0.0.2",
+            "node add 'n3;id' --host 127.0.0.3 --ca data --out n3",
+        ):
+            text = self.output(line)
+            self.assertIn("quotes around this node name", text)
+        self.assertIn("ring assign 'n3;id'", text)
 
     def test_a_terminal_is_asked_before_it_uses_the_token_of_another_machine(self):
         subprocess.run("ip address add 10.9.0.1/32 dev lo".split(), check=True)

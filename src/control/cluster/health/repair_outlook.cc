@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/count_text.h"
+#include "base/shell_word.h"
 #include "cluster/health/node_status.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/members/large_cluster.h"
@@ -38,7 +39,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
           "`predastore node maintenance {} on`",
           shards,
           duration_text(std::chrono::seconds(seconds_until_rebuild(report, node).value_or(0))),
-          node.name);
+          shell_word(node.name));
     case OutageState::disabled: return blocked + "`cluster set --rebuild-after` is `never`";
     case OutageState::maintenance: return blocked + "it is in maintenance mode";
     case OutageState::too_many_down:
@@ -62,7 +63,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
   if (report.pool) return shards + " were rebuilt on other nodes";  // other pools may need it
   return fmt::format(
       "{} were rebuilt on other nodes. Start it, or run `predastore node rm {} --dead`", shards,
-      node.name);
+      shell_word(node.name));
 }
 
 double average_shard_bytes(const ClusterReport& report, RsConfig rs) {
@@ -197,7 +198,7 @@ void explain_outages(const ClusterReport& report, const std::vector<ClusterRepor
           {ProblemKind::node_maintenance, node.name},
           fmt::format("node {0} is in maintenance mode: its shards are not rebuilt on other nodes "
                       "while it is down. End this with `predastore node maintenance {0} off`",
-                      node.name));
+                      shell_word(node.name)));
       continue;
     }
     for (const ClusterReport& part : parts) {

@@ -42,6 +42,7 @@ bool wait_until_it_leads(const node::Config& config) {
 int cluster_init(procedures::FirstNode wanted, bool is_started,
                  const std::vector<std::string>& pools) {
   PREDA_TRY_EXIT(kExitUsage, wanted.pools, procedures::PoolOptions::parse(pools));
+  warn_of_unusual_node_name(wanted.name);
   const std::string& host = wanted.address.host;
   if (!procedures::is_bare_host(host))
     return fail(
@@ -118,9 +119,11 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
       key.access_key_id, key.secret_access_key, config.region);
 }
 
-std::string node_name_error(const std::string& name) {
-  if (crypto::is_holder_name(name) && !name.starts_with('-')) return {};
-  return "a node name has 1 to 64 characters of A-Z a-z 0-9 . _ @ -, and does not start with -";
+void warn_of_unusual_node_name(const std::string& name) {
+  if (name.empty() || (crypto::is_holder_name(name) && !name.starts_with('-'))) return;
+  fmt::print(stderr,
+             "warning: commands may need quotes around this node name. Prefer up to 64 letters, "
+             "digits and . _ @ -, without a leading -\n");
 }
 
 void add_pool_option(Command& command, std::vector<std::string>& items) {
@@ -162,9 +165,7 @@ void add_cluster_init_command(Command& cluster) {
   auto& is_started = init.state(true);
   auto& pools = init.state<std::vector<std::string>>();
   init.runs(cluster_init, node, is_started, pools);
-  init.option("--node-name,--name", node.name, "Set the node name")
-      .shows_default()
-      .check(node_name_error);
+  init.option("--node-name,--name", node.name, "Set the node name").shows_default();
   add_address_options(init, node.address);
   init.parsed(
       "--rs", node.rs, parse_rs,

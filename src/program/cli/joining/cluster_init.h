@@ -18,7 +18,7 @@ void add_bulk_transport_option(Command& command, std::optional<std::string>& tra
 // What S3 clients take from their environment, as a command of the shell.
 std::string client_environment(const node::Config& config, const node::RootKey& key);
 
-// A ValueCheck for the name of a new node.
-std::string node_name_error(const std::string& name);
+// Not an error, because existing scripts may use any name.
+void warn_of_unusual_node_name(const std::string& name);
 
 }  // namespace predastore::cli

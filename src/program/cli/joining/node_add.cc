@@ -186,6 +186,7 @@ int start_demo_node(const std::string& directory, std::uint32_t number,
 // Makes the directory of a new node (configuration, certificate, key) from that of a node of the
 // cluster, and registers it. It holds nothing before the ring names it.
 int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
+  warn_of_unusual_node_name(options.name);
   PREDA_TRY_EXIT(kExitConfig, const auto like,
                  config_of_cluster(cluster.config_file, cluster.directory));
   const auto answer = call_cluster(cluster, api::kListNodes);
@@ -198,7 +199,7 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
       "node {} (id {:016x}) is registered\n"
       "next: copy {} to its host, start `predastore server --config predastore.toml` there, then\n"
       "      predastore ring assign {} && predastore ring show\n",
-      options.name, files.node.id.value(), options.out, options.name);
+      options.name, files.node.id.value(), options.out, shell_word(options.name));
   return kExitOk;
 }
 
@@ -208,7 +209,7 @@ void add_node_add_command(Command& node) {
   ClusterCommand add{node, "add", "Add a node, and generate its files"};
   auto& options = add.state<NodeAddOptions>();
   add.runs(node_add, options);
-  add.option("NAME", options.name, "Name of the new node").required().check(node_name_error);
+  add.option("NAME", options.name, "Name of the new node").required();
   add.option("--ca", options.ca_directory, "Read ca.pem and ca.key from this directory").required();
   add_address_options(add, options.address);
   add.option("--out", options.out, "Write the node's files to this new directory").required();

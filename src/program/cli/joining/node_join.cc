@@ -454,6 +454,7 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
 // Registers a new node and makes the token with which a machine becomes it. Here, where the
 // authority is: its key goes nowhere.
 int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
+  warn_of_unusual_node_name(options.name);
   PREDA_TRY_EXIT(kExitConfig, const auto like,
                  config_of_cluster(cluster.config_file, cluster.directory));
   if (is_on_loopback(like) && !options.address.host.starts_with("127."))
@@ -543,7 +544,7 @@ void add_joining_commands(Command& node) {
   ClusterCommand token{node, "token", "Register a new node and create its join token"};
   auto& wanted = token.state<NodeTokenOptions>();
   token.runs(node_token, wanted);
-  token.option("NAME", wanted.name, "Name of the new node").required().check(node_name_error);
+  token.option("NAME", wanted.name, "Name of the new node").required();
   token.option("--ca", wanted.ca_directory,
                "Read ca.pem and ca.key from this directory (default: the directory of cluster.ca)");
   add_address_options(token, wanted.address);
