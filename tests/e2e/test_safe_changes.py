@@ -114,6 +114,23 @@ class SafeChanges(OneServerTest):
         self.wait_for("the warning ends", lambda: not self.problems(code="key_unlimited"))
         self.assertEqual(outcome(client.put_object, Bucket="data", Key="k"), DENIED)
 
+    def test_the_status_names_a_full_access_key_whose_first_key_was_deleted(self):
+        self.start()
+        alone, first = (self.cli_key("key", "create")["AccessKeyId"] for _ in range(2))
+        second = self.iam.create_access_key(UserName="key-" + first)["AccessKey"]
+        key_id = second["AccessKeyId"]
+        self.cli("key", "set", first, "--read", "data")  # as earlier releases stored both keys
+        self.cli("key", "rm", first)
+        self.cli("key", "rotate", alone)
+        self.start()
+        self.wait_for_problem(key_id, code="key_unlimited")
+        self.assertNotIn(alone, self.problems(code="key_unlimited"))
+        file = self.base / "policy.json"
+        file.write_text(policy(statement("Allow", "s3:*", "*")))
+        self.cli("key", "set", key_id, "--policy", file)
+        self.wait_for("the warning ends", lambda: not self.problems(code="key_unlimited"))
+        self.assertEqual(outcome(self.client("s3", second).create_bucket, Bucket="more"), "ok")
+
     def test_a_generated_user_keeps_the_limit_of_its_deleted_key(self):
         self.start()
         file = self.base / "policy.json"

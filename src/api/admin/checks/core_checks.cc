@@ -24,7 +24,9 @@ constexpr cluster::Advice kWeakClassAdvice{
     "class_parity_reduced",
     "Extend the pool of the class, or accept less parity with `class set NAME --rs`.", "class ls"};
 constexpr cluster::Advice kUnlimitedKeyAdvice{
-    "key_unlimited", "Set the permissions that the key needs, or disable it.",
+    "key_unlimited",
+    "Set the permissions that the key needs, or disable it. To confirm full access, pass --policy "
+    "with a policy that allows s3:*.",
     "key set KEY_ID --read-write BUCKET"};
 constexpr cluster::Advice kNodeCertificateAdvice{
     "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
@@ -91,8 +93,8 @@ Task<Result<FeatureHealth>> check_key_limits(access::AccessCache* identities, Wa
     if (health.findings.size() == kListedUnlimitedKeysMax) break;
     health.findings.push_back(
         {{.advice = &kUnlimitedKeyAdvice, .resource = id},
-         fmt::format("access key {} has full access to S3, although the first key of its user is "
-                     "limited",
+         fmt::format("access key {} has full access to S3, and the first key of its user is "
+                     "limited or was deleted",
                      id)});
   }
   co_return health;

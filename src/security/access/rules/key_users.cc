@@ -1,7 +1,7 @@
 #include "access/rules/key_users.h"
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <utility>
 
 #include "access/rules/entities.h"
@@ -23,6 +23,13 @@ std::string own_permissions(const Entity& user) {
 }
 
 const std::string& key_policy_text(const Record* record) { return record->key().policy(); }
+
+// Whether records::implicit_user() generated the user for this key. A later key can reuse the id.
+bool is_first_key(const pb::AccessKey& key, const Entity& user) {
+  constexpr std::size_t kIdBytesInName = 52;
+  return user.name().starts_with("key-" + key.id().substr(0, kIdBytesInName)) &&
+         key.created_ms() <= user.created_ms();
+}
 
 bool allows_only_s3(const std::string& document) {
   const auto is_s3 = [](const policy::Pattern& action) {
@@ -68,24 +75,25 @@ std::string shared_key_policy(const AccessState& state, const Entity& user) {
 }
 
 std::vector<std::string> find_unlimited_keys(const AccessState& state, std::int64_t now_ms) {
-  const std::vector<const Record*> keys = state.list(records::kKeys);
-  std::map<std::string_view, const pb::AccessKey*> oldest;  // by user
-  for (const Record* record : keys) {
-    const pb::AccessKey*& first = oldest[record->key().user()];
-    if (first == nullptr || record->key().created_ms() < first->created_ms())
-      first = &record->key();
+  std::set<std::string_view> unlimited_users;  // whose first key has full access
+  std::vector<const pb::AccessKey*> further_keys;
+  for (const Record* record : state.list(records::kKeys)) {
+    const pb::AccessKey& key = record->key();
+    const Record* user = state.find_by_id(key.user());
+    if (!key.policy().empty() || user == nullptr || !user->entity().is_implicit() ||
+        !has_full_access(user->entity()))
+      continue;
+    if (is_first_key(key, user->entity())) {
+      unlimited_users.insert(key.user());
+    } else if (!record->is_mirrored()) {  // only a standby's source can change a mirrored key
+      further_keys.push_back(&key);
+    }
   }
   std::vector<std::string> found;
-  for (const Record* record : keys) {
-    const pb::AccessKey& key = record->key();
-    const bool is_usable = key.is_enabled() && (key.expires_ms() == 0 || key.expires_ms() > now_ms);
-    // Only a standby's source can change a mirrored key.
-    if (!is_usable || record->is_mirrored() || !key.policy().empty() ||
-        oldest.at(key.user())->policy().empty())
-      continue;
-    const Record* user = state.find_by_id(key.user());
-    if (user != nullptr && user->entity().is_implicit() && has_full_access(user->entity()))
-      found.push_back(key.id());
+  for (const pb::AccessKey* key : further_keys) {
+    const bool is_usable =
+        key->is_enabled() && (key->expires_ms() == 0 || key->expires_ms() > now_ms);
+    if (is_usable && !unlimited_users.contains(key->user())) found.push_back(key->id());
   }
   return found;
 }

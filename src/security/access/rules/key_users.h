@@ -15,8 +15,9 @@ inline constexpr const char* kPermissionsPolicy = "permissions";
 
 // The key policy for a further key of the user. Empty unless it was generated for a limited key.
 std::string shared_key_policy(const AccessState& state, const Entity& user);
-// The ids of the usable keys that have full access although the oldest key of their generated user
-// is limited. Releases up to 0.6.0 created every further key like this.
+// The ids of the usable keys that have full access although the first key of their generated user
+// is limited. Releases up to 0.6.0 created every further key like this. A deleted first key counts
+// as limited, because no record keeps its policy.
 std::vector<std::string> find_unlimited_keys(const AccessState& state, std::int64_t now_ms);
 // Replaces AmazonS3FullAccess by the keys' policy, if that changes the rights of no key.
 Result<void> adopt_key_policy(Transaction& transaction, const std::string& user_id);
