@@ -146,6 +146,14 @@ class SafeChanges(OneServerTest):
             self.assertEqual(outcome(successor.list_objects_v2, Bucket="data"), "ok")
             self.assertEqual(outcome(successor.put_object, Bucket="data", Key="k"), DENIED)
 
+    def test_bucket_show_mentions_a_policy(self):
+        self.start()
+        denial = statement("Deny", "s3:DeleteObject", "arn:aws:s3:::data/*", Principal="*")
+        self.s3.put_bucket_policy(Bucket="data", Policy=policy(denial))
+        self.assertIn("has a policy", self.cli("bucket", "show", "data").stdout)
+        self.s3.delete_bucket_policy(Bucket="data")
+        self.assertIs(self.query("bucket", "show", "data")["has_policy"], False)
+
     def test_commands_set_a_public_folder_cors_and_a_quota(self):
         self.start()
         self.cli(*f"bucket create shop --public-folder img --cors {ORIGIN} --quota 1G".split())

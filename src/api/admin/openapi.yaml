@@ -2592,6 +2592,7 @@ components:
         rules: { $ref: "#/components/schemas/BucketRules", description: "Absent in lists, and for console sessions." }
         pool: { type: string, description: "Of new objects. Absent in a cluster with one pool." }
         public_folders: { type: array, items: { type: string }, description: "Present if only these folders are public. Absent in lists." }
+        has_policy: { type: boolean, description: "Whether it has a bucket policy. Absent in lists, and for console sessions." }
     BucketImport:
       type: object
       required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages, accepted_settings, deleted_versions, deleted_bytes, hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent, removal_pending, removal_error, all_buckets]

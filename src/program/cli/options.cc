@@ -102,6 +102,9 @@ void print_bucket(const api::Bucket& bucket) {
     fmt::print("\nPublic folders: {}\n", fmt::join(*bucket.public_folders, ", "));
   else if (bucket.is_public == true)
     fmt::print("\nThe bucket is public.\n");
+  if (bucket.has_policy == true)
+    fmt::print("\nThe bucket has a policy. See `aws s3api get-bucket-policy --bucket {}`.\n",
+               bucket.name);
   if (bucket.leading_slashes == "strip") fmt::print("\nLeading slashes are removed from keys.\n");
   if (!bucket.encryption) return;
   fmt::print("\nNew objects are encrypted with {}{}{}.\n", *bucket.encryption,

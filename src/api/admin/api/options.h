@@ -46,6 +46,8 @@ struct Bucket {
   std::optional<std::string> pool{};       // Of new objects. Absent in a cluster with one pool.
   // Present if only these folders are public. Absent in lists.
   std::optional<std::vector<std::string>> public_folders{};
+  // Whether it has a bucket policy. Absent in lists, and for console sessions.
+  std::optional<bool> has_policy{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
@@ -53,7 +55,7 @@ BOOST_DESCRIBE_STRUCT(Bucket, (),
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
                        encryption, kms_key, account, account_id, leading_slashes,
                        keep_changes_seconds, backlog_limit_bytes, when_full, rules, pool,
-                       public_folders))
+                       public_folders, has_policy))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.

@@ -117,6 +117,7 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
       std::ranges::count(folders, kWholeBucket) == 0 && !(*settings)->has_acls() &&
       !has_other_public_grant((*settings)->policy_text))
     body.public_folders = folders;
+  if (call.caller.identity == nullptr) body.has_policy = !(*settings)->policy_text.empty();
   body.leading_slashes = (*settings)->strips_leading_slashes ? "strip" : "keep";
   co_return body;
 }
