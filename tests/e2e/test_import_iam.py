@@ -185,6 +185,14 @@ class WrittenArchives(IamTest):
         check("No such file")
         self.assertEqual(self.identities(), before)
 
+    def test_the_note_names_only_what_the_cluster_denies(self) -> None:
+        archive = self.export(users={"noted": user()})
+        for listing in "off", "on":
+            self.command("cluster", "set", "--list-own-buckets", listing)
+            notes = " ".join(self.query("import", "iam", archive, "--dry-run")["notes"])
+            self.assertIn("AssumeRole", notes)
+            self.assertEqual("list their buckets" in notes, listing == "off")
+
     def test_a_small_archive_cannot_expand_without_bound(self) -> None:
         before = self.identities()
         names = [f"renamed user {number}" for number in range(100_000)]

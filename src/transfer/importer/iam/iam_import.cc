@@ -467,10 +467,15 @@ Result<IamPlan> plan_iam_import(const IamExport& source, const IamImportOptions&
   for (const access::Record* record : trial.state().list(""))
     bytes += record->stored.ByteSizeLong();
   if (!plan.records.empty() && bytes > kClusterIdentitiesMaxBytes) return too_many_identities();
-  if (!trial.state().options().serves_minio_clients())
+  if (!trial.state().options().serves_minio_clients()) {
     plan.report.notes.emplace_back(
-        "MinIO lets users without s3:ListAllMyBuckets list their buckets, and call AssumeRole "
-        "without a role. To allow both, run `predastore cluster set --minio-clients on`.");
+        trial.state().lists_own_buckets()
+            ? "MinIO lets users call AssumeRole without a role. If your clients do so, run "
+              "`predastore cluster set --minio-clients on`."
+            : "MinIO lets users without s3:ListAllMyBuckets list their buckets, and call "
+              "AssumeRole without a role. To allow both, run `predastore cluster set "
+              "--minio-clients on`.");
+  }
   if (trial.state().feature_level() < feature::kFinalRevocation)
     plan.report.notes.emplace_back(
         "Until its upgrade has finished, the cluster does not record removed keys, so a repeated "
