@@ -95,6 +95,13 @@ class OneNode(CommandTest):
         self.assertIn("omits the bucket's name", self.output(publish + "data/docs"))
         self.assertIn("discarded", self.output("ring revert"))
 
+    def test_default_origins_need_the_minio_profile(self):
+        self.start()
+        command = "cluster set --default-cors-origins https://app.example.com"
+        self.assertIn("no effect", self.output(command))
+        for more in " --minio-profile on", "":
+            self.assertNotIn("no effect", self.output(command + more))
+
     def test_a_second_server_reports_the_first_or_succeeds_it(self):
         self.start()
         text = self.output("server data", 1)

@@ -16,6 +16,7 @@
 #include "cli/joining/cluster_init.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
+#include "config/shared_settings.h"
 #include "model/bulk_transport.h"
 #include "model/feature_level.h"
 #include "model/limits.h"
@@ -362,12 +363,29 @@ int cluster_set(const ClusterChoice& cluster, const api::SetCluster& request) {
   return print_settings(cluster, reply);
 }
 
+void note_unused_cors_origins(const ClusterChoice& cluster, const api::SetCluster& request,
+                              const api::SetSharedSettings& shared) {
+  const auto sets_origins = [](const auto& change) {
+    return change.first == node::kCorsOriginsKey && !change.second.empty();
+  };
+  if (cluster.is_json() || request.minio_profile == true ||
+      std::ranges::none_of(shared.set, sets_origins))
+    return;
+  const auto current = call_cluster(cluster, api::kGetCluster);
+  if (current.exit_code != kExitOk || request.minio_profile.value_or(current.body.minio_profile))
+    return;
+  fmt::print(stderr,
+             "note: the default origins have no effect without the MinIO profile. Use `predastore "
+             "bucket set BUCKET --cors ORIGIN`\n");
+}
+
 int cluster_set_all(const ClusterChoice& cluster, const api::SetCluster& request,
                     const SharedSettingOptions& options) {
   const auto shared = shared_settings_request(options);
   if (!shared) return fail(kExitUsage, shared.error().detail);
   if (shared->set.empty() && shared->unset.empty()) return cluster_set(cluster, request);
   const auto reply = set_shared_settings(cluster, *shared);
+  if (reply.exit_code == kExitOk) note_unused_cors_origins(cluster, request, *shared);
   if (reply.exit_code != kExitOk || api::has_no_fields(request))
     return reply.print(cluster, print_shared_settings);
   const int exit_code = cluster_set(cluster, request);
