@@ -148,6 +148,7 @@ class Tokens(CommandTest):
             text = self.output(line)
             self.assertIn("quotes around this node name", text)
         self.assertIn("ring assign 'n3;id'", text)
+        self.assertIn("ring assign 'n3;id'", self.output("node activate 'n3;id'"))
 
     def test_a_terminal_is_asked_before_it_uses_the_token_of_another_machine(self):
         subprocess.run("ip address add 10.9.0.1/32 dev lo".split(), check=True)

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/count_text.h"
+#include "base/shell_word.h"
 #include "chunk/chunk_service.h"
 #include "model/limits.h"
 #include "repair/jobs/ring_change.h"
@@ -26,9 +27,10 @@ const ShapeNode* find(const ShapeFacts& facts, NodeId id) {
   return found == facts.nodes.end() ? nullptr : &*found;
 }
 
+// Quoted if necessary, because messages suggest commands.
 std::string name_of(const ShapeFacts& facts, NodeId id) {
   const ShapeNode* node = find(facts, id);
-  return node == nullptr ? fmt::format("{:016x}", id.value()) : node->name;
+  return node == nullptr ? fmt::format("{:016x}", id.value()) : shell_word(node->name);
 }
 
 bool is_up(const ShapeFacts& facts, NodeId id) {
