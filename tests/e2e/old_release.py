@@ -33,9 +33,13 @@ def configure(source, tree):
     prefixes = library_prefixes()
     # Not every target of an old commit declares the libraries whose headers it includes.
     flags = " ".join(f"-isystem {prefix}/include" for prefix in prefixes)
+    # 0.1.0 uses CMake's FindBoost, which expects these variables. The old order of the ngtcp2
+    # libraries is wrong for archives, which mold accepts.
+    options = ["-DBoost_json_FOUND=ON", "-DBoost_url_FOUND=ON", "--no-warn-unused-cli",
+               "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold"]
     subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
                     "-DPREDASTORE_TESTS=OFF", f"-DCMAKE_PREFIX_PATH={';'.join(prefixes)}",
-                    f"-DCMAKE_CXX_FLAGS={flags}"], check=True, stdout=subprocess.DEVNULL)
+                    f"-DCMAKE_CXX_FLAGS={flags}", *options], check=True, stdout=subprocess.DEVNULL)
 
 
 def build(commit):
@@ -47,7 +51,7 @@ def build(commit):
         configure(source, tree)
         # With the tests' locale, ccache would miss the results of an ordinary build.
         subprocess.run(["env", "-u", "LC_ALL", "cmake", "--build", tree, "--target", "predastore"],
-                       check=True, stdout=subprocess.DEVNULL)
+                       check=True, stdout=sys.stderr)
     return tree / "predastore"
 
 

@@ -25,8 +25,9 @@ class PackageUpgrade(unittest.TestCase):
             program = old_release.build(RELEASE)
         base, roots = make_roots(cls, ["machine"])
         cls.root = roots["machine"]
+        # The old rules copy the licence of each package in `linked`, but Boost's is not installed.
         run(old_release.checkout(RELEASE) / "scripts/package", "--build", program.parent, "--out",
-            base / "old")
+            base / "old", env=os.environ | {"MAKEFLAGS": "linked=libcli11-dev"})
         shutil.copy(next((base / "old").glob("*.deb")), cls.root / "tmp/old.deb")
         shutil.copy(make_package(base / "new"), cls.root / "tmp/new.deb")
 
