@@ -15,11 +15,10 @@ import manual
 import minio_server
 import outcomes
 from containers import output, podman
-from test_other_packages import mirror
+from test_other_packages import compiler_cache, mirror
 
 BASE = "docker.io/library/debian:trixie-slim"
 # Builds on the host's network, which reaches the package mirror, and never contacts a registry.
-# The host's compiler cache saves time where the compilers and sources are identical.
 ENGINE = """#!/bin/sh
 command=$1
 shift
@@ -68,8 +67,7 @@ class Dockerfile(unittest.TestCase):
             podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin",
                    "--change=ENV=NODE_EXTRA_CA_CERTS=/host-ca.pem", base / "debian.tar", BASE)
         output("git", "clone", "--quiet", harness.ROOT, cls.clone)
-        engine.write_text(ENGINE.format(network=HOST_NETWORK,
-                                        cache=output("ccache", "--get-config", "cache_dir"),
+        engine.write_text(ENGINE.format(network=HOST_NETWORK, cache=compiler_cache("trixie"),
                                         cgroup=" ".join(containers.CGROUP_OPTIONS)))
         engine.chmod(0o755)
         cls.environment = {**os.environ, "PREDASTORE_ENGINE": str(engine)}
@@ -80,6 +78,9 @@ class Dockerfile(unittest.TestCase):
         output(engine, "build", "--tag", "predastore", self.clone)
         commit = output("git", "-C", self.clone, "rev-parse", "HEAD")[:10]
         self.assertIn(commit, output(engine, "run", "--rm", "predastore", "version"))
+        output(engine, "build", "--target", "minio", "--tag", "predastore:minio", self.clone)
+        self.assertIn(commit, output(engine, "run", "--rm", "--entrypoint=sh", "predastore:minio",
+                                     "-ec", "curl --version; predastore version"))
 
     def test_quickstart_leaves_a_program_on_linux(self):
         self.check_quickstart(self.environment)

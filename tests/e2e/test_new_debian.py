@@ -1,23 +1,24 @@
 #!/usr/bin/env python3
-"""Runs both commands of the README on a new Debian 12 and 13, without backports or micromamba."""
+"""Runs both commands of the README on a new Debian 12 and 13, without backports or micromamba.
+
+They use the last commit. NEW_DEBIAN_ROOTS=DIR keeps both systems and their builds for the next run,
+which then no longer proves that a new system works.
+"""
 import os
 import pathlib
 import shutil
-import sys
+import subprocess
 import tempfile
 import unittest
 
 import harness
 import outcomes
-from test_other_packages import mirror, run, why_not
-
-sys.path.insert(0, str(harness.ROOT / "tools"))
-import install_libraries  # noqa: E402
+from test_other_packages import compiler_cache, mirror, run, why_not
 
 # The mounts and all processes end with the command. The root must be a mount point for the tests'
 # own namespaces.
 ENTER = """mount --bind "$0" "$0"
-mount --bind "$(ccache --get-config cache_dir)" "$0/ccache"
+mount --bind "$2" "$0/ccache"
 mount --rbind /dev "$0/dev"
 mount --rbind /sys "$0/sys"
 mount -t proc proc "$0/proc"
@@ -29,20 +30,35 @@ exec chroot "$0" env -i -C /src PATH=/usr/sbin:/usr/bin HOME=/root CCACHE_DIR=/c
 @unittest.skipIf(why_not(), why_not())
 class NewDebian(unittest.TestCase):
     def create(self, release):
-        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
-        self.root.chmod(0o755)
-        with outcomes.setup(f"create a Debian {release}"):
-            run("debootstrap", "--variant=minbase", release, self.root, mirror())
-        # npm must trust what this host trusts, such as the CA of a proxy.
-        shutil.copy("/etc/ssl/certs/ca-certificates.crt", self.root / "host-ca.pem")
-        shutil.copy("/etc/hosts", self.root / "etc")
-        (self.root / "ccache").mkdir()
-        os.makedirs(run("ccache", "--get-config", "cache_dir").strip(), exist_ok=True)
-        run("git", "clone", "--quiet", harness.ROOT, self.root / "src")
+        base = os.environ.get("NEW_DEBIAN_ROOTS") or self.enterContext(
+            tempfile.TemporaryDirectory(dir="/var/tmp"))
+        self.root, self.cache = pathlib.Path(base, release).resolve(), compiler_cache(release)
+        clone = self.root / "src"
+        if not clone.exists():
+            self.root.mkdir(parents=True)
+            with outcomes.setup(f"create a Debian {release}"):
+                run("debootstrap", "--variant=minbase", release, self.root, mirror())
+            (self.root / "etc/dpkg/dpkg.cfg.d/speed").write_text("force-unsafe-io\n")
+            # npm must trust what this host trusts, such as the CA of a proxy.
+            shutil.copy("/etc/ssl/certs/ca-certificates.crt", self.root / "host-ca.pem")
+            shutil.copy("/etc/hosts", self.root / "etc")
+            (self.root / "ccache").mkdir()
+            run("git", "clone", "--quiet", harness.ROOT, clone)
+        run("git", "-C", clone, "fetch", "--quiet", harness.ROOT, "HEAD")
+        run("git", "-C", clone, "checkout", "--quiet", "FETCH_HEAD")
 
     def inside(self, script, *options):
-        return run("unshare", "--mount", "--pid", "--fork", "--kill-child", *options,
-                   "sh", "-ec", ENTER, self.root, script)
+        """Also prints the output, because a compiler error can be anywhere in it."""
+        command = ["unshare", "--mount", "--pid", "--fork", "--kill-child", *options,
+                   "sh", "-ec", ENTER, self.root, script, self.cache]
+        printed = ""
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, errors="replace") as process:
+            for line in process.stdout:
+                print(line, end="", flush=True)
+                printed += line
+        self.assertEqual(process.returncode, 0, script)
+        return printed
 
     def follow_readme(self):
         # Only these first steps of the quickstart get the host's network.
@@ -53,10 +69,6 @@ class NewDebian(unittest.TestCase):
 
     def test_debian_12(self):
         self.create("bookworm")
-        # With the host's RocksDB, its compiler cache applies. The other case uses Debian's RocksDB.
-        rocksdb = install_libraries.ROCKSDB.prefix(run("gcc", "-print-multiarch").strip())
-        if rocksdb.exists():
-            shutil.copytree(rocksdb, self.root / rocksdb.relative_to("/"))
         self.follow_readme()
 
     def test_debian_13(self):

@@ -42,6 +42,14 @@ def mirror():
     return next(line.split()[0] for line in targets if line.split()[1:] in (["bookworm", "main"], ["trixie", "main"]))
 
 
+def compiler_cache(release):
+    """Shared by the tests that compile in a new Debian. Its headers differ from the host's, so a
+    common cache with the host would only evict the host's results."""
+    cache = pathlib.Path(run("ccache", "--get-config", "cache_dir").strip(), release)
+    cache.mkdir(parents=True, exist_ok=True)
+    return cache
+
+
 def run_programs_of_arm64():
     """Registers qemu-user with the kernel, in a new user namespace that this process enters. The rest of the machine does not see it."""
     # Only a process outside the new namespace can map all user ids into it.
@@ -64,7 +72,8 @@ class OtherPackages(unittest.TestCase):
         self.root = base / "root"
 
     def package(self, architecture):
-        made = run(harness.ROOT / "scripts" / "package_for", RELEASE, architecture, "--out", self.root.parent)
+        made = run(harness.ROOT / "scripts" / "package_for", RELEASE, architecture, "--out", self.root.parent,
+                   environment={"CCACHE_DIR": str(compiler_cache(RELEASE))})
         return pathlib.Path(made.splitlines()[-1])
 
     def inside(self, script, *before):
