@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cmath>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -389,11 +390,12 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     const std::lock_guard lock(blob_level_mutex_);
     const std::uint64_t bytes = unflushed_large_bytes_.exchange(0);
     const int level = bytes < kSmallFileBytes ? kDeferredBlobLevel : 0;
-    if (bytes == 0 || level == blob_level_ || !has_spare_space()) return {};
-    const rocksdb::Status status = db_->SetOptions(
-        handle_of(*large_values_), {{"blob_file_starting_level", std::to_string(level)}});
+    if (bytes == 0 || !large_values_) return {};
+    rocksdb::ColumnFamilyHandle* family = handle_of(*large_values_);
+    if (level == db_->GetOptions(family).blob_file_starting_level || !has_spare_space()) return {};
+    const rocksdb::Status status =
+        db_->SetOptions(family, {{"blob_file_starting_level", std::to_string(level)}});
     if (!status.ok()) return damage_.error_of(status, "flush");
-    blob_level_ = level;
     return {};
   }
   // Only a store without a WAL is flushed on a timer. A merge fails if a background compaction
@@ -417,8 +419,11 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
       return make_error(ErrorCode::Io, "flush: failed to read the blob garbage size");
     const std::optional<int> reclaim = plan_reclaim(*db_, family, kSpareSpaceBytes);
     const int percent = reclaim.value_or(garbage_bytes > size_bytes / kGarbageShare ? 25 : 0);
-    const bool was_reclaiming = is_reclaiming_.exchange(reclaim.has_value());
-    if (collected_percent_.exchange(percent) != percent || was_reclaiming != reclaim.has_value()) {
+    const rocksdb::Options current = db_->GetOptions(family);
+    const double cutoff =
+        current.enable_blob_garbage_collection ? current.blob_garbage_collection_age_cutoff : 0;
+    const bool is_reclaiming = current.blob_garbage_collection_force_threshold < 1;
+    if (std::lround(100 * cutoff) != percent || is_reclaiming != reclaim.has_value()) {
       const rocksdb::Status status = db_->SetOptions(
           family, {{"enable_blob_garbage_collection", percent > 0 ? "true" : "false"},
                    {"blob_garbage_collection_force_threshold", reclaim ? "6e-2" : "1"},
@@ -455,11 +460,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   std::size_t family_count_;
   bool use_wal_;
   std::optional<Family> large_values_;
-  std::atomic<int> collected_percent_ = 0;  // of their files, which compactions rewrite
-  std::atomic<bool> is_reclaiming_ = false;
   std::atomic<std::uint64_t> unflushed_large_bytes_ = 0;
   std::mutex blob_level_mutex_;
-  int blob_level_ = kDeferredBlobLevel;
   bool has_range_deletions_ = false;
 };
 
