@@ -66,7 +66,7 @@ bool write_after_failed_sync(const std::string& directory, int error, int succes
   }));
   const bool has_failed = sync_fault().successes_left < 0;
   // It is a failed recovery that stops writes.
-  if (has_failed) {
+  if (has_failed && error == ENOMEM) {
     EXPECT_TRUE(holds_within_a_minute([] { return sync_fault().successes_left <= -3; }));
   }
   auto written = std::async(std::launch::async, put, "during");
@@ -77,7 +77,11 @@ bool write_after_failed_sync(const std::string& directory, int error, int succes
   sync_fault().error = 0;
   if (written.wait_for(std::chrono::minutes{1}) != std::future_status::ready)
     options.monitor->give_up();
-  EXPECT_TRUE(written.get());
+  // Callers repeat a write only if it lacked space.
+  if (!written.get()) {
+    EXPECT_EQ(error, ENOSPC);
+    EXPECT_TRUE(holds_within_a_minute([&put] { return put("during"); }));
+  }
   flushed.get();
   EXPECT_TRUE(holds_within_a_minute([&store] { return store->flush().has_value(); }));
   store.reset();
@@ -102,6 +106,12 @@ void fail_each_sync_of_a_flush(int error) {
 TEST(RocksWithFailingSyncs, writes_outlast_a_shortage_of_memory) {
   if (rocksdb::GetRocksVersionAsString().starts_with("7.")) GTEST_SKIP() << "needs RocksDB 9";
   fail_each_sync_of_a_flush(ENOMEM);
+}
+
+// On Btrfs, NFS and thin volumes, a write can succeed and its sync find no space.
+TEST(RocksWithFailingSyncs, writes_outlast_a_full_file_system) {
+  if (rocksdb::GetRocksVersionAsString().starts_with("7.")) GTEST_SKIP() << "needs RocksDB 9";
+  fail_each_sync_of_a_flush(ENOSPC);
 }
 
 }  // namespace

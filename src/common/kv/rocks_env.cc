@@ -144,8 +144,11 @@ class ReadFile final : public rocksdb::FSRandomAccessFileOwnerWrapper {
 
 class Directory final : public rocksdb::FSDirectoryWrapper {
  public:
-  Directory(std::unique_ptr<rocksdb::FSDirectory>&& directory, std::shared_ptr<IoMonitor> monitor)
-      : FSDirectoryWrapper(std::move(directory)), monitor_(std::move(monitor)) {}
+  Directory(std::unique_ptr<rocksdb::FSDirectory>&& directory, std::shared_ptr<IoMonitor> monitor,
+            std::shared_ptr<const SpacePolicy> space)
+      : FSDirectoryWrapper(std::move(directory)),
+        monitor_(std::move(monitor)),
+        space_(std::move(space)) {}
 
   IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* context,
                                const rocksdb::DirFsyncOptions& what) override {
@@ -153,12 +156,19 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
     if (is_temporary_process()) return IOStatus::OK();
     const IoMonitor::Call call{*monitor_, "sync directory"};
     // RocksDB 9.11 never recovers from a failure of this step of an atomic flush.
-    return with_means(
-        *monitor_, [&] { return FSDirectoryWrapper::FsyncWithDirOptions(options, context, what); });
+    const bool is_flush = job_priority == rocksdb::Env::HIGH;
+    for (;;) {
+      IOStatus status = with_means(*monitor_, [&] {
+        return FSDirectoryWrapper::FsyncWithDirOptions(options, context, what);
+      });
+      if (!status.IsNoSpace() || !is_flush || !space_->waits || !monitor_->wait_for_means())
+        return status;
+    }
   }
 
  private:
   std::shared_ptr<IoMonitor> monitor_;
+  std::shared_ptr<const SpacePolicy> space_;
 };
 
 class Files final : public rocksdb::FileSystemWrapper {
@@ -199,7 +209,7 @@ class Files final : public rocksdb::FileSystemWrapper {
     IOStatus status = with_means(*monitor_, [&] {
       return FileSystemWrapper::NewDirectory(path, options, &directory, context);
     });
-    if (status.ok()) *result = std::make_unique<Directory>(std::move(directory), monitor_);
+    if (status.ok()) *result = std::make_unique<Directory>(std::move(directory), monitor_, space_);
     return status;
   }
   IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
