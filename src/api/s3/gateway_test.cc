@@ -216,6 +216,7 @@ TEST_F(GatewayTest, breaks_off_an_answer_that_it_cannot_finish) {
   EXPECT_EQ(broken.status, 0u) << "a clean end after half an object";
   EXPECT_TRUE(reports_.back().is_aborted);
   EXPECT_EQ(reports_.back().bytes_out, 50'000u);
+  EXPECT_NE(last_log_line().find(R"("level":"warn")"), std::string::npos);
   // What cannot be had from its first byte on is an error with a name.
   objects_->unreadable_from = 0;
   connect();

@@ -15,7 +15,10 @@ namespace predastore::s3 {
 void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   const Duration duration = services_.env.clock.now() - trace.started;
   const auto duration_us = std::chrono::duration_cast<std::chrono::microseconds>(duration).count();
-  telemetry::log_often(trace.status >= 500 ? telemetry::LogLevel::warn : telemetry::LogLevel::info,
+  // A response can fail after its status was sent.
+  const auto error = trace.code.empty() ? std::nullopt : code_named(trace.code);
+  const bool is_server_error = trace.status >= 500 || (error && S3Error{*error}.status() >= 500);
+  telemetry::log_often(is_server_error ? telemetry::LogLevel::warn : telemetry::LogLevel::info,
                        "served request",
                        {{"request_id", trace.request_id},
                         {"operation", trace.operation},

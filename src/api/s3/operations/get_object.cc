@@ -30,6 +30,7 @@ class AnswerSink : public object::BodySink {
     call_.exchange.begin(std::move(head_), size_bytes_);
   }
   bool has_begun() const { return has_begun_; }
+  bool has_failed() const { return has_failed_; }
 
  private:
   Task<Result<void>> send(BufferChain chain) {
@@ -37,6 +38,7 @@ class AnswerSink : public object::BodySink {
     const std::size_t size = chain.size();
     Result<void> written = co_await call_.exchange.write(std::move(chain));
     if (written) call_.bytes_out += size;
+    has_failed_ = !written;
     co_return written;
   }
 
@@ -44,6 +46,7 @@ class AnswerSink : public object::BodySink {
   http::ResponseHead head_;
   std::uint64_t size_bytes_;
   bool has_begun_ = false;
+  bool has_failed_ = false;
 };
 
 http::ResponseHead head_of(Call& call, ReadPlan& plan) {
@@ -102,6 +105,7 @@ Task<S3Result<Reply>> get_object(Call& call) {
       // Too late for a status; a clean end would pass for the whole object.
       call.exchange.abort();
       call.log_detail = sent.error().to_string();
+      if (!sink.has_failed()) reply.error_code = failed_read_error(sent.error()).name();
     }
   } else {
     sink.begin();
