@@ -85,7 +85,7 @@ api::Heal heal_totals(const repair::HealProgress& progress, const cluster::Clust
   if (unfound >= 1 && heal.state == "idle") heal.state = "healing";
   if (done > 0) heal.percent = std::min(99.9, 100.0 * done / (done + left));
   if (heal.chunks_left == 0 && unfound < 1) heal.percent = 100;
-  if (heal.chunks_left > 0 && heal.bytes_per_second > 0)
+  if (heal.state != "waiting" && heal.chunks_left > 0 && heal.bytes_per_second > 0)
     heal.seconds_left = left / static_cast<double>(heal.bytes_per_second);
   for (std::size_t i = 0; i < repair::kRedundancyLevels; ++i) {
     const std::uint64_t chunks = progress.chunks_by_redundancy[i];
