@@ -116,6 +116,23 @@ TEST_F(LoopLocalShardsTest, adjacent_extents_take_one_read) {
   expect_one_read(*shards_);
   expect_one_read(*gate_);
   machine_.disk.fault = nullptr;
+
+  // The later extents of such a read are checked too.
+  const auto expect_damage = [&](auto& shards) {
+    const auto fetched =
+        machine_.run(shards.fetch(key_of(2), WriteId{2}, SegmentIndex{0}, 15, machine_.soon()));
+    ASSERT_FALSE(fetched);
+    EXPECT_EQ(fetched.error().code, ErrorCode::Corruption);
+  };
+  auto& file = machine_.disk.live_names.rbegin()->second->live;
+  const std::size_t at = file.rfind(segments.back().stored.text());
+  ASSERT_NE(at, std::string::npos);
+  file[at] = static_cast<char>(file[at] ^ 1);
+  expect_damage(*shards_);
+  expect_damage(*gate_);
+  file.resize(at);
+  expect_damage(*shards_);
+  expect_damage(*gate_);
 }
 
 TEST_F(LoopLocalShardsTest, all_loops_share_the_read_budget) {
