@@ -71,7 +71,7 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::no_job, NotFound, "job", Match::exact, "no such job; see `predastore job ls`"},
     {Reason::no_node, NotFound, "node", Match::exact, "no such node; see `predastore node ls`"},
     {Reason::node_name_taken, AlreadyExists, "a node of that name", Match::exact,
-     "a node of that name already exists; choose another name"},
+     "a node of that name already exists; choose another name, or see `predastore node rm -h`"},
     {Reason::node_incomplete, InvalidArgument, "a node without id, name or address", Match::exact,
      "the node's id, name or address is missing or too long"},
     {Reason::setting_length, InvalidArgument, "name or value of a setting", Match::exact,

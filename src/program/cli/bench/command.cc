@@ -168,7 +168,8 @@ void add_bench_command(Command& root) {
   bench::add_where(command, cluster, options);
   bench::add_load(command, cluster, options);
   command.footer(
-      "Works with any S3 server. Exits with 1 if a request failed.\n\n"
+      "Works with any S3 server. Exits with 1 if a request failed, and with 6 if it cannot\n"
+      "create its bucket or objects.\n\n"
       "EXAMPLES\n"
       "    predastore bench put --dir predastore-demo --size 64MiB --concurrency 8\n"
       "    predastore bench get --endpoint http://127.0.0.1:9000 --size 4KiB --concurrency 64\n"
