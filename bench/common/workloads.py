@@ -168,8 +168,8 @@ def create_objects(store: Store, client: pathlib.Path, objects: Objects) -> None
 def fill_cache(store: Store, client: pathlib.Path, objects: Objects) -> None:
     """Read through rotating nodes until three passes in a row take under 1 % from disk.
 
-    Predastore caches gradually, the more slowly the faster its drive is. So the passes are limited,
-    and the results state the share that still comes from the disk.
+    Predastore caches gradually, the more slowly the faster its drive is. So the passes are limited.
+    `scripts/bench throughput` states the share that still comes from the disk.
     """
     cached_passes = 0
     for _ in range(WARM_PASSES_MAX):
