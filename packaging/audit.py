@@ -112,6 +112,20 @@ def unpinned(manifest: Path) -> Iterator[str]:
                "version's availability, run scripts/install_dependencies, and build again.")
 
 
+def outdated_ngtcp2(manifest: Path, sources_list: str, work: Path) -> Iterator[str]:
+    """ngtcp2 has no stable series, so it is compared with Debian testing, on the same mirror."""
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    apt = fetch_indexes(sources_list.replace(f" {release} main", " testing main"), work)
+    records = output("apt-cache", *apt, "--only-source", "showsrc", "ngtcp2")
+    offered = re.findall(r"(?m)^Version: (?:\d+:)?([\d.]+)", records)
+    for each in json.loads(manifest.read_text()):
+        if each["name"] != "ngtcp2":
+            continue
+        if newer := [version for version in offered if is_newer(version, each["version"])]:
+            yield (f"ngtcp2 {each['version']} is outdated: Debian testing has {newer[-1]}. "
+                   "Update the pin in tools/install_libraries.py.")
+
+
 def conda_recipe(source: Source) -> Path:
     for record in ROOT.glob(f"build/conda/*/conda-meta/{source.name}-{source.version}-*.json"):
         recipe = Path(json.loads(record.read_text())["extracted_package_dir"], "info/recipe")
@@ -153,6 +167,7 @@ def main() -> None:
         apt = fetch_indexes(mirrors, work)
         problems = [
             *unpinned(options.libraries),
+            *outdated_ngtcp2(options.libraries, mirrors, work / "testing"),
             *(f"the licence of {each.name} is unknown. Add it to packaging/licences/spdx.toml."
               for each in sources if not each.spdx),
             *outdated_in_debian([each for each in sources if each.kind == "deb"], apt),

@@ -10,7 +10,8 @@ import harness
 import outcomes
 from containers import output
 
-OFFERED = (("tls", "3.7-2"), ("tls", "3.7-2+deb12u10"), ("json", "1.0-1"))
+OFFERED = (("tls", "3.7-2"), ("tls", "3.7-2+deb12u10"), ("json", "1.0-1"),
+           ("ngtcp2", "1.10.0-2"))
 CURRENT = {"tls": ("3.7-2+deb12u10", "LGPL-2.1-or-later"), "json": ("1.0-1", "MIT")}
 PINNED = {"ngtcp2": True, "rocksdb": True}
 
@@ -27,14 +28,15 @@ class Audit(unittest.TestCase):
         (self.base / "Sources").write_text(index)
         (self.base / "list").write_text(f"deb-src [trusted=yes] copy:{self.base} ./\n")
 
-    def audit(self, pinned=PINNED, **changes):
+    def audit(self, pinned=PINNED, ngtcp2="1.10.0", **changes):
         components = [{"name": f"lib{name}", "version": f"{version}+b1", "purl": "pkg:deb/debian/x",
                        "description": f"Debian {name} {version}",
                        "licenses": [{"expression": spdx}] if spdx else []}
                       for name, (version, spdx) in (CURRENT | changes).items()]
         (self.base / "sbom").write_text(json.dumps({"components": components}))
         (self.base / "libraries").write_text(json.dumps(
-            [{"name": name, "pinned": is_pinned} for name, is_pinned in pinned.items()]))
+            [{"name": name, "pinned": is_pinned, "version": ngtcp2}
+             for name, is_pinned in pinned.items()]))
         output(harness.ROOT / "packaging/audit.py", "--libraries=libraries", "--sources-list=list",
                "--out=sources.tar", "sbom", cwd=self.base)
 
@@ -55,6 +57,10 @@ class Audit(unittest.TestCase):
     def test_the_program_needs_the_pinned_libraries(self):
         self.assert_rejected("lacks the rocksdb", pinned={"ngtcp2": True})
         self.assert_rejected("lacks the ngtcp2", pinned=PINNED | {"ngtcp2": False})
+
+    def test_ngtcp2_must_be_as_new_as_that_of_debian_testing(self):
+        self.assert_rejected("ngtcp2 1.9.0 is outdated: .*1.10.0", ngtcp2="1.9.0")
+        self.audit(ngtcp2="1.11.0")
 
     def test_a_damaged_source_or_a_missing_index_stops_the_release(self):
         (self.base / "tls_3.7-2+deb12u10.dsc").write_text("other")
