@@ -117,6 +117,10 @@ predastore_folder(node WARM USES features drives config audit console minio_admi
 predastore_folder(procedures COLD USES node features drives config journal cluster kms access shard model crypto env digest base)
 predastore_folder(sim WARM LONG_TESTS USES procedures node drives config admin cluster kms lifecycle repair object shard meta raft net
                   kv model crypto telemetry env digest base)
+# gcc 13 mistakes the result of node_at() for a reference into its temporary argument.
+if(TARGET predastore_sim AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_options(predastore_sim PUBLIC -Wno-dangling-reference)
+endif()
 predastore_folder(cli COLD READS_TIMES USES procedures node drives config audit admin importer events journal backup cluster kms
                   access shard features minio_admin net s3client outbound s3wire http kv model crypto telemetry env digest base
                   LINKS Boost::json library::cli11 library::pugixml)
