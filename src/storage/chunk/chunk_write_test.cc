@@ -280,7 +280,10 @@ TEST_F(ChunkWrite, what_was_abandoned_does_not_exist) {
 TEST_F(ChunkWrite, overload_rejects_the_chunk_instead_of_reducing_its_redundancy) {
   make(3);
   cluster_->node(2).faults.is_overloaded = true;
-  const auto layout = write({2, 1}, 1, bytes_of(300'000, 1));
+  ChunkTarget target = target_of(*cluster_, {2, 1}, 1);
+  target.on_shard_skipped = [](NodeId) { ADD_FAILURE() << "status would report a missing shard"; };
+  const std::string bytes = bytes_of(300'000, 1);
+  const auto layout = cluster_->run(write_chunk(*service_, target, bytes));
   ASSERT_FALSE(layout);
   EXPECT_TRUE(is_overload(layout.error()));
   EXPECT_TRUE(service_->health().is_good(NodeId{2}, NodeUse::write));

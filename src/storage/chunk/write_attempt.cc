@@ -207,7 +207,9 @@ void WriteAttempt::fail(std::size_t index, Error error) {
   role.phase = Phase::failed;
   role.error = std::move(error);
   role.queue.clear();
-  if (!is_abandoned && target.on_shard_skipped) target.on_shard_skipped(plan.places()[index].home);
+  // Overload fails the whole chunk, although a slow client learns that only with its next bytes.
+  if (!is_abandoned && !is_overload(*role.error) && target.on_shard_skipped)
+    target.on_shard_skipped(plan.places()[index].home);
   if (!is_abandoned) use_held();
   progress.notify_all();
 }
