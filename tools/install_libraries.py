@@ -206,7 +206,7 @@ def build_ngtcp2(triplet: str, work: Path) -> Library:
 def unpack_rocksdb(triplet: str, work: Path) -> Library:
     processor = triplet.split("-")[0]
     conda, out = work / "conda", work / "out"
-    run("micromamba", "create", "--quiet", "--yes", "--no-deps", "--override-channels",
+    run("micromamba", "create", "--yes", "--no-deps", "--override-channels",
         "--channel=conda-forge", f"--platform=linux-{processor.removeprefix('x86_')}",
         "--prefix", conda, f"rocksdb={ROCKSDB.version}={ROCKSDB_BUILD}")
     record = json.loads(next(conda.glob("conda-meta/rocksdb-*.json")).read_text())
