@@ -26,7 +26,7 @@ WORKFLOW = yaml.safe_load((harness.ROOT / ".github/workflows/release.yml").read_
 COMPILES = bool(os.environ.get("WORKFLOW_COMPILES"))
 IMAGE_PACKAGES = "ca-certificates,curl,git,netbase,procps,wget"  # of buildpack-deps:bookworm-scm
 CA_VARIABLES = ("SSL_CERT_FILE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS", "PIP_CERT",
-                "CONDA_SSL_VERIFY")
+                "MAMBA_SSL_VERIFY")
 RUNNER = "1001"
 
 
@@ -45,6 +45,9 @@ class Workflow(unittest.TestCase):
             "apt-get", "indextargets", "--format", "deb $(REPO_URI) bookworm-security main",
             "Created-By: Packages", "Label: Debian-Security", "Component: main")
             + f"\ndeb {mirror()} bookworm main\ndeb {mirror()} bookworm-updates main\n")
+        # The host's mirror may be a snapshot, whose indexes have expired.
+        (root / "etc/apt/apt.conf.d/mirror").write_text(
+            output("apt-config", "dump", "Acquire::Check-Valid-Until") + "\n")
         # As in Debian's image, packages start no services and are not synced.
         (root / "usr/sbin/policy-rc.d").write_text("#!/bin/sh\nexit 101\n")
         (root / "usr/sbin/policy-rc.d").chmod(0o755)
