@@ -85,7 +85,7 @@ api::Heal heal_totals(const repair::HealProgress& progress, const cluster::Clust
   if (unfound >= 1 && heal.state == "idle") heal.state = "healing";
   if (done > 0) heal.percent = std::min(99.9, 100.0 * done / (done + left));
   if (heal.chunks_left == 0 && unfound < 1) heal.percent = 100;
-  if (heal.state != "waiting" && heal.chunks_left > 0 && heal.bytes_per_second > 0)
+  if (heal.chunks_left > 0 && heal.bytes_per_second > 0)
     heal.seconds_left = left / static_cast<double>(heal.bytes_per_second);
   for (std::size_t i = 0; i < repair::kRedundancyLevels; ++i) {
     const std::uint64_t chunks = progress.chunks_by_redundancy[i];
@@ -128,6 +128,7 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
   if (heal.state == "waiting" && heal.chunks_waiting + heal.chunks_unrepairable <
                                      report.state->repair_pending + heal.chunks_acknowledged)
     heal.state = "healing";
+  if (heal.state == "waiting") heal.seconds_left.reset();
   for (const repair::DamagedChunk& chunk : progress.damaged) {
     heal.damaged.push_back({.object_id = to_hex(chunk.object_id.span()),
                             .chunk = chunk.chunk_index.value(),
