@@ -94,7 +94,7 @@ Task<S3Result<Reply>> Gateway::WebsiteRequest::serve_error(const Website& site, 
     document_error_ = std::move(document).error();
     co_return error;
   }
-  document->error_code = error.name();
+  if (document->error_code.empty()) document->error_code = error.name();
   co_return document;
 }
 
