@@ -64,11 +64,11 @@ jobs:
       - run: scripts/test
         env:
           PREDASTORE_RELEASE: build/dist
-      # Each profile results in other addresses, so a later build cannot explain a crash report.
+      # A later build has other libraries and addresses, so it cannot explain a crash report.
       - uses: actions/upload-artifact@v4
         with:
           name: symbols-${{ matrix.architecture }}
-          path: build/profiled/predastore
+          path: build/release/predastore
       - uses: actions/upload-artifact@v4
         with:
           name: dist-${{ matrix.architecture }}
