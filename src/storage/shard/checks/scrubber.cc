@@ -238,7 +238,10 @@ void Scrubber::note_damage(const Damage& damage) {
 void Scrubber::note_finding(const Damage& damage) {
   Damage finding = damage;
   finding.is_queued_by_scrub = true;
-  hooks_.report(finding);
+  // Each segment of a shard is a record, and a bad region can hold thousands.
+  const bool is_repeated =
+      damage.key && damage.file_id == file_.id && !file_.reported_shards.insert(*damage.key).second;
+  if (!is_repeated) hooks_.report(finding);
   if (damage.key) unqueued_shards_.insert(*damage.key);
   if (damage.file_id == file_.id) file_.damage.insert(fingerprint_of(damage).item);
   note_damage(damage);

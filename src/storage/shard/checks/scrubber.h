@@ -50,6 +50,7 @@ class Scrubber {
     std::uint64_t offset_bytes = 0;  // verified up to here
     std::uint64_t read_bytes = 0;
     std::set<std::uint64_t> damage{};  // fingerprints
+    std::set<ShardKey> reported_shards{};
   };
 
   void start_pass(bool has_priority);

@@ -104,6 +104,27 @@ TEST_F(ScrubSchedule, a_read_starts_a_pass_that_also_covers_the_open_file) {
   EXPECT_EQ(status().fault_count, 1U);
 }
 
+TEST_F(ScrubSchedule, a_shard_with_several_damaged_segments_is_reported_once) {
+  constexpr std::uint64_t kWriteId = 100;
+  ASSERT_TRUE(machine_.run(testing::write_shard(
+      machine_.store->create(key_of(99), testing::stamp_of(kWriteId)),
+      testing::segments_of(kWriteId, 3 * kSegmentSizeBytes), machine_.soon())));
+  std::set<std::string> damaged_files;
+  for (const std::uint32_t index : {0U, 1U, 2U}) {
+    const Segment start = testing::segment_of(kWriteId, index, 64);
+    for (const auto& [path, file] : machine_.disk.live_names) {
+      const std::size_t at = file->live.find(start.stored.text());
+      if (at == std::string::npos) continue;
+      file->live[at + 100] ^= 1;
+      damaged_files.insert(path);
+    }
+  }
+  machine_.store->start_scrub();
+  EXPECT_EQ(after(1min).last_damage_count, damaged_files.size());
+  EXPECT_EQ(machine_.damage.size(), damaged_files.size());
+  EXPECT_EQ(queue_, std::set{key_of(99)});
+}
+
 TEST_F(ScrubSchedule, the_descriptors_of_deleted_files_serve_neither_reads_nor_writes) {
   for (std::uint32_t number = 0; number < kShardCount; ++number)
     ASSERT_TRUE(machine_.run(machine_.store->verify(key_of(number), machine_.soon())));
