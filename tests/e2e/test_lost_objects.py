@@ -6,6 +6,7 @@ import shutil
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
+from shard_damage import damage_shard
 
 OBJECTS = 120
 
@@ -55,6 +56,35 @@ class LostObjects(JoinedClusterTest):
         expected = [(bucket, key, "lost") for key in keys]
         harness.wait_for("all losses are named", lambda: self.lost() == expected, 120)
         self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))
+
+
+class LostPart(JoinedClusterTest):
+    cluster_options = {"nodes": 3, "rs": "2+1"}
+
+    def output(self, *words):
+        return self.cluster.run(*words, "--dir", self.cluster.dir).stdout
+
+    def test_the_part_is_named_and_gets_no_time_from_the_rate_of_another_repair(self):
+        bucket = self.bucket("parts")
+        lost, repaired = Pattern(1, 128 * KIB).bytes(), Pattern(2, 128 * KIB).bytes()
+        self.s3.put_object(Bucket=bucket, Key="repaired", Body=repaired)
+        upload = {"Bucket": bucket, "Key": "lost"}
+        upload["UploadId"] = self.s3.create_multipart_upload(**upload)["UploadId"]
+        etag = self.s3.upload_part(PartNumber=3, Body=lost, **upload)["ETag"]
+        self.s3.complete_multipart_upload(
+            MultipartUpload={"Parts": [{"PartNumber": 3, "ETag": etag}]}, **upload)
+        self.cluster.wait_healthy()
+        for data in (repaired[100:164], lost[100:164], lost[-64:]):
+            damage_shard(self.cluster.dir, data)
+        self.output("scrub", "start")
+
+        status = self.cluster.wait_for_report("heal status", chunks_done=1, chunks_unrepairable=1,
+                                              state="waiting")
+        self.assertNotIn("seconds_left", status)
+        [chunk] = status["damaged"]
+        self.assertEqual((chunk["part"], chunk["chunk_in_part"]), (3, 0))
+        self.assertIn("chunk 0 of part 3", self.output("heal", "status"))
+        self.assertIn("0 (part 3)", self.output("bucket", "placement", bucket, "lost"))
 
 
 if __name__ == "__main__":

@@ -2860,15 +2860,17 @@ components:
         expires_ms: { type: integer, description: "Since 1970; 0 is never." }
     DamagedChunk:
       type: object
-      required: [object_id, chunk, shards_good, shards_needed]
+      required: [object_id, chunk, shards_good, shards_needed, part, chunk_in_part]
       properties:
         object_id: { type: string }
         bucket: { type: string, description: "Absent for parts of uploads, and until the search finds the object. Each request continues the search." }
         key: { type: string }
         version_id: { type: string, description: "Absent if the bucket was never versioned." }
-        chunk: { type: integer, minimum: 0 }
+        chunk: { type: integer, minimum: 0, description: "Combines `part` and `chunk_in_part`." }
         shards_good: { type: integer, minimum: 0 }
         shards_needed: { type: integer, minimum: 0 }
+        part: { type: integer, minimum: 0, description: "0 unless the object is from a multipart upload." }
+        chunk_in_part: { type: integer, minimum: 0 }
     DefaultRetention:
       type: object
       required: [mode, days, years]

@@ -17,12 +17,15 @@ struct DamagedChunk {
   std::optional<std::string> bucket{};
   std::optional<std::string> key{};
   std::optional<std::string> version_id{};  // Absent if the bucket was never versioned.
-  std::uint64_t chunk = 0;
+  std::uint64_t chunk = 0;                  // Combines `part` and `chunk_in_part`.
   std::uint64_t shards_good = 0;
   std::uint64_t shards_needed = 0;
+  std::uint32_t part = 0;  // 0 unless the object is from a multipart upload.
+  std::uint32_t chunk_in_part = 0;
 };
 BOOST_DESCRIBE_STRUCT(DamagedChunk, (),
-                      (object_id, bucket, key, version_id, chunk, shards_good, shards_needed))
+                      (object_id, bucket, key, version_id, chunk, shards_good, shards_needed, part,
+                       chunk_in_part))
 
 struct HealingNode {
   std::string name{};

@@ -9,6 +9,7 @@
 #include "cluster/health/offline_drives.h"
 #include "cluster/health/repair_outlook.h"
 #include "meta/owners.h"
+#include "meta/state/state.h"
 #include "repair/healing/heal_estimate.h"
 #include "repair/maintenance/audit.h"
 
@@ -130,10 +131,13 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
     heal.state = "healing";
   if (heal.state == "waiting") heal.seconds_left.reset();
   for (const repair::DamagedChunk& chunk : progress.damaged) {
+    const std::uint32_t index = chunk.chunk_index.value();
     heal.damaged.push_back({.object_id = to_hex(chunk.object_id.span()),
-                            .chunk = chunk.chunk_index.value(),
+                            .chunk = index,
                             .shards_good = chunk.shards_good,
-                            .shards_needed = chunk.shards_needed});
+                            .shards_needed = chunk.shards_needed,
+                            .part = index / meta::kChunksPerPartMax,
+                            .chunk_in_part = index % meta::kChunksPerPartMax});
     if (const auto name = names.find(chunk.object_id); name != names.end()) {
       heal.damaged.back().bucket = name->second.bucket;
       heal.damaged.back().key = name->second.key;

@@ -29,6 +29,11 @@ bool is_retained(const api::DamagedChunk& chunk) {
   return chunk.version_id && chunk.version_id->starts_with("retained-");
 }
 
+std::string chunk_name(const api::DamagedChunk& chunk) {
+  if (chunk.part == 0) return fmt::format("chunk {}", chunk.chunk);
+  return fmt::format("chunk {} of part {}", chunk.chunk_in_part, chunk.part);
+}
+
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
   fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
@@ -36,7 +41,7 @@ void print_damaged(const api::Heal& heal) {
   for (const api::DamagedChunk& chunk : heal.damaged) {
     const std::string version = chunk.version_id ? "  version " + *chunk.version_id : "";
     if (chunk.key) fmt::print("  {}/{}{}\n  ", chunk.bucket.value_or(""), *chunk.key, version);
-    fmt::print("  object id {}  chunk {}  {}, {} required\n", chunk.object_id, chunk.chunk,
+    fmt::print("  object id {}  {}  {}, {} required\n", chunk.object_id, chunk_name(chunk),
                counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
   if (std::cmp_less(std::ranges::count_if(heal.damaged,

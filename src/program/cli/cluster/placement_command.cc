@@ -24,8 +24,11 @@ void print_placement(const api::Placement& placement) {
   fmt::print("metadata  {}\n", fmt::join(replicas, ", "));
   Table table{numeric("CHUNK"), "RS", numeric("SHARD"), "ROLE", "NODE", "ZONE", "STATE", "DRIVE"};
   for (const api::ChunkPlacement& chunk : placement.chunks) {
+    // `heal status` names a chunk by its part.
+    const std::string name = chunk.part == 0 ? std::to_string(chunk.index)
+                                             : fmt::format("{} (part {})", chunk.index, chunk.part);
     for (const api::ShardPlacement& shard : chunk.shards)
-      table.add(chunk.index, chunk.rs, shard.index, shard.role, shard.node,
+      table.add(name, chunk.rs, shard.index, shard.role, shard.node,
                 shard.zone.empty() ? "-" : shard.zone, shard.state, shard.drive.value_or("-"));
   }
   if (!placement.chunks.empty()) table.print();
