@@ -7,6 +7,7 @@ import unittest
 import harness
 from iam_clients import allow, client
 from joined_cluster import JoinedCluster
+from shard_damage import damage_shard
 
 INDEX = {"IndexDocument": {"Suffix": "index.html"}}
 WITH_ERROR = INDEX | {"ErrorDocument": {"Key": "error.html"}}
@@ -107,6 +108,18 @@ class Website(unittest.TestCase):
         self.s3.delete_bucket_website(Bucket="errors")
         self.assertIn("NoSuchWebsiteConfiguration", self.get("/")[1])
         self.assertIn("NoSuchBucket", self.get("/", {"Host": "unknown.test"})[1])
+
+    def test_the_log_has_the_error_that_interrupted_an_error_document(self):
+        self.site("interrupted", WITH_ERROR)
+        document = os.urandom(16 * harness.MIB)
+        self.put("error.html", Body=document)
+        damage_shard(self.cluster.dir, document[-64:])
+        with self.assertRaises((http.client.IncompleteRead, ConnectionResetError)):
+            self.get("/missing")
+        log = self.cluster.expect_log('"aborted":true')
+        [line] = [each for each in log.splitlines() if '"aborted":true' in each]
+        self.assertIn('"code":"InternalError"', line)
+        self.assertIn('"level":"warn"', line)
 
     def test_redirects(self):
         self.site("a.test", WITH_ERROR | {"RoutingRules": [
