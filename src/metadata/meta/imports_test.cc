@@ -139,6 +139,26 @@ TEST_F(MetaImports, a_staged_version_appears_only_with_all_its_parts) {
   EXPECT_EQ(usage().object_bytes, 200U);
 }
 
+TEST_F(MetaImports, a_staged_version_with_a_lost_part_is_rejected) {
+  begin_import().value();
+  UploadRecord upload;
+  upload.bucket = "b";
+  upload.key = "k";
+  upload = run(meta_.create_upload(upload, as_importer())).value();
+  const PutPart part = objects_.put_part(upload, 1, 100, context());
+  run(meta_.put_part(part, as_importer())).value();
+  const ChunkLayout& layout = part.layouts.front();
+  std::vector<ShardKey> shards;
+  for (std::size_t role = 0; role < layout.places.size(); ++role)
+    shards.push_back(
+        {layout.object_id, layout.chunk_index, ShardRole{static_cast<std::uint8_t>(role)}});
+  run(meta_.report_damage(shards, kNever)).value();
+  const PutObject command = foreign("null", 1000);
+  EXPECT_EQ(detail_of(run(meta_.import_version(command, as_importer(), upload.upload_id))),
+            "the stored data of part 1 is damaged");
+  EXPECT_FALSE(get("k"));
+}
+
 TEST_F(MetaImports, the_credentials_go_with_the_import_and_the_results_with_the_bucket) {
   begin_import().value();
   pb::UpdateImport update;

@@ -70,6 +70,26 @@ TEST_F(MetaUploads, those_that_are_open_are_counted_with_their_bytes) {
   EXPECT_EQ(count(0).bytes, 700U);
 }
 
+TEST_F(MetaUploads, a_lost_part_replaces_no_object_until_it_is_sent_again) {
+  const UploadRecord earlier = create("k");
+  const ObjectRecord intact = complete(earlier, {send(earlier, 1, 1500)}).value();
+  const UploadRecord upload = create("k");
+  std::vector<ObjectPart> parts{send(upload, 1, 2000), send(upload, 3, 2000)};
+  const auto damage = [this](const ObjectPart& part, std::uint8_t role) {
+    const ChunkIndex second{(part.part_number.value() * kChunksPerPartMax) + 1};
+    ASSERT_TRUE(run(service().report_damage({{part.object_id, second, ShardRole{role}}}, soon())));
+  };
+  damage(parts[0], 0);  // within the parity
+  damage(parts[1], 0);
+  damage(parts[1], 2);
+  const auto rejected = complete(upload, parts);
+  ASSERT_FALSE(rejected);
+  EXPECT_EQ(rejected.error().to_string(), "Corruption: the stored data of part 3 is damaged");
+  EXPECT_EQ(run(service().get_some_parts("b", "k", 0, 1, soon()))->record.etag, intact.etag);
+  parts[1] = send(upload, 3, 2000);
+  EXPECT_TRUE(complete(upload, parts));
+}
+
 TEST_F(MetaUploads, a_bucket_goes_with_its_uploads_and_their_space_comes_back) {
   const UploadRecord first = create("k");
   const UploadRecord second = create("l");

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "meta/queries/queries.h"
+#include "meta/state/lost_chunks.h"
 #include "meta/state/retained_rows.h"
 
 namespace predastore::meta {
@@ -153,24 +154,11 @@ class OwnerScan {
     if (!part) return false;
     ChunkIndex index{part->part_number.value() * kChunksPerPartMax};
     for (std::uint64_t at = 0; at < part->stored_size_bytes(); at += part->chunk_size_bytes) {
-      if (is_lost(part->object_id, index)) return true;
+      if (is_chunk_lost(state_, part->object_id, index)) return true;
       index = next(index);
       if (at > 0) ++cost_;
     }
     return false;
-  }
-
-  bool is_lost(const ObjectId& id, ChunkIndex index) {
-    const auto entry = state_.find_repair(chunk_key(id, index));
-    const auto layout = entry ? state_.find_layout(id, index) : std::nullopt;
-    if (!layout) return false;
-    const auto& reported = entry->damaged_roles();
-    std::size_t intact = 0;
-    for (std::size_t role = 0; role < layout->places.size(); ++role) {
-      const bool is_reported = std::find(reported.begin(), reported.end(), role) != reported.end();
-      if (!layout->places[role].is_missing && !is_reported) ++intact;
-    }
-    return intact < layout->rs.data_shards;
   }
 
   State& state_;

@@ -5,6 +5,7 @@
 #include "meta/imports.h"
 #include "meta/secret_filter.h"
 #include "meta/settings.h"
+#include "meta/state/lost_chunks.h"
 #include "meta/state/versions.h"
 
 namespace predastore::meta {
@@ -51,6 +52,7 @@ Result<pb::Object> import_staged(Transaction& txn, const BucketRecord& bucket,
   }
   if (record.parts.empty() || size_bytes != record.size_bytes)
     return make_error(ErrorCode::InvalidArgument, "the parts do not add up to the object");
+  PREDA_CHECK(check_staged_parts(txn, record.parts));
   uncount_parts(txn, *upload, record.parts);
   txn.state.erase_upload(*upload);
   const Precondition precondition = from_message(command.put().precondition());

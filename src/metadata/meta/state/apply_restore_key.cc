@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "meta/state/lost_chunks.h"
 #include "meta/state/versions.h"
 
 namespace predastore::meta {
@@ -69,6 +70,7 @@ Result<void> add_staged_copy(Transaction& txn, Versions& versions, const pb::Res
   for (PartRecord& staged :
        txn.state.parts_after(incarnation, upload->upload_id, 0, kChunksPerPartMax))
     parts.push_back(std::move(staged.part));
+  PREDA_CHECK(check_staged_parts(txn, parts));
   PREDA_TRY(ObjectRecord copy, copy_with_parts(std::move(source), std::move(parts)));
   uncount_parts(txn, *upload, copy.parts);
   txn.state.erase_upload(*upload);

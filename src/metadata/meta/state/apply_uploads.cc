@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "digest/hash.h"
 #include "meta/state/locks.h"
+#include "meta/state/lost_chunks.h"
 #include "meta/state/versions.h"
 #include "model/storage_class.h"
 
@@ -132,6 +133,7 @@ Result<pb::Object> apply_complete_upload(Transaction& txn, pb::CompleteUpload& c
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return repeat_completed(txn, command, bucket);
   PREDA_TRY(ObjectRecord record, assemble(txn, command, *upload));
+  PREDA_CHECK(check_staged_parts(txn, record.parts));
 
   std::set<PartNumber> named;
   for (const ObjectPart& part : record.parts) named.insert(part.part_number);

@@ -57,9 +57,14 @@ class StagedCopy {
     // Another worker may have written parts too, so verify what is stored.
     PREDA_CO_CHECK(co_await load_staged());
     auto record = verified_record();
-    if (record) co_return co_await commit(*std::move(record));
-    co_await discard();
-    co_return record.error();
+    if (!record) {
+      co_await discard();
+      co_return record.error();
+    }
+    const Result<void> committed = co_await commit(*std::move(record));
+    // Otherwise every further attempt would resume with the damaged part.
+    if (!committed && committed.error().code == ErrorCode::Corruption) co_await discard();
+    co_return committed;
   }
 
  private:
