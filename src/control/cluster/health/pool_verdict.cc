@@ -12,6 +12,7 @@
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/scheme_checks.h"
 #include "cluster/health/zones.h"
+#include "model/rs_scheme.h"
 
 namespace predastore::cluster {
 namespace {
@@ -122,12 +123,16 @@ std::string no_space_text(const ClusterReport& part) {
         "new objects{} are rejected: a zone is full, and the others would hold too many shards. "
         "Delete objects, or add drives or nodes to that zone{}",
         in_pool(part), hint);
+  const std::string scope =
+      places_with_room(part) >= std::max<std::size_t>(part.write_quorum, part.rs.width())
+          ? fmt::format(" by the widest scheme in use; {} still fits", to_text(part.rs))
+          : "";
   return fmt::format(
-      "new objects{} are rejected: {} of {} {} have free space, and {} are required. "
+      "new objects{} are rejected: {} of {} {} have free space, and {} are required{}. "
       "{}, or add drives or nodes{}",
       in_pool(part), places_with_room(part),
       is_by_drive ? drive_count(part) : ring_node_count(part), is_by_drive ? "drives" : "nodes",
-      places_required(part),
+      places_required(part), scope,
       does_deleting_help(part) ? "Delete objects" : "Free space on their file systems", hint);
 }
 

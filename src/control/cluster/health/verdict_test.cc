@@ -215,6 +215,16 @@ TEST(Status, without_room_for_new_data_it_is_degraded) {
   EXPECT_EQ(judge(report).state, State::healthy);
 }
 
+TEST(Status, a_narrower_scheme_that_still_has_space_is_named) {
+  ClusterReport report = three_nodes();
+  report.rs = {1, 1};
+  report.stored_schemes = {{2, 1}};
+  report.write_quorum = 1;
+  report.nodes[0].drives.emplace_back().state = shard::DriveState::full;
+  EXPECT_THAT(judge(report).reasons,
+              ElementsAre(HasSubstr("3 are required by the widest scheme in use; 1+1 still fits")));
+}
+
 TEST(Status, a_second_process_with_a_nodes_identity_is_named) {
   ClusterReport report = three_nodes();
   report.clones[report.nodes[1].id] = "web3";
