@@ -129,7 +129,9 @@ class Tokens(CommandTest):
         shutil.copy(self.base / "n3.token", self.base / "old.token")
         self.assertIn("revoked the unused token", self.output(token))
         join = [harness.BINARY, "node", "join", "--token", "old.token", "--dir", "n3"]
-        self.assertNotEqual(self.execute(join, {}).returncode, 0)
+        rejected = self.execute(join, {})
+        self.assertNotEqual(rejected.returncode, 0)
+        self.assertIn("the token was replaced", rejected.stderr)
         self.assertIn("has joined", self.output("node join --token n3.token --dir n3"))
         self.output("config check --dir n3")
 

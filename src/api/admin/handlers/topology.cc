@@ -72,7 +72,10 @@ Task<Result<api::RegisteredNode>> put_node(const Call& call, api::PutNode reques
 Task<Result<api::JoinedNode>> join_node(const Call& call, api::JoinNode request) {
   PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
   PREDA_CO_TRY(const NodeRecord node, cluster::find_node(topology, call.parameters[0]));
-  if (node.is_departed) co_return make_error(ErrorCode::NotFound, "no such resource");
+  if (node.is_departed)
+    co_return make_error(ErrorCode::NotFound,
+                         "the token was replaced, or its node was removed. Use the newest token, "
+                         "or create one with `predastore node token`");
   const cluster::JoinRequest join{
       node.node, {request.token, request.machine}, request.drives_of, request.done};
   PREDA_CO_TRY(const auto identity, co_await cluster::join_node(call.env.clock, call.meta, join));

@@ -460,7 +460,8 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   if (is_on_loopback(like) && !options.address.host.starts_with("127."))
     return fail(kExitFailed,
                 fmt::format("the cluster listens only on {}, which {} cannot reach. Restart its "
-                            "node with `predastore server DIR --host ADDRESS`",
+                            "node with `predastore server DIR --host ADDRESS`. For a node that "
+                            "starts with --config, see \"Change addresses\" in the manual",
                             like.cluster_address, options.address.host));
   const auto answer = fetch_announced_nodes(cluster, like);
   if (answer.exit_code != 0) return answer.exit_code;
