@@ -3,6 +3,8 @@
 import json
 import shutil
 
+import botocore.exceptions
+
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
@@ -78,13 +80,42 @@ class LostPart(JoinedClusterTest):
             damage_shard(self.cluster.dir, data)
         self.output("scrub", "start")
 
-        status = self.cluster.wait_for_report("heal status", chunks_done=1, chunks_unrepairable=1,
-                                              state="waiting")
+        status = self.cluster.wait_for_report("heal status", lambda heal: heal["chunks_done"] > 0,
+                                              chunks_unrepairable=1, state="waiting")
         self.assertNotIn("seconds_left", status)
         [chunk] = status["damaged"]
         self.assertEqual((chunk["part"], chunk["chunk_in_part"]), (3, 0))
-        self.assertIn("chunk 0 of part 3", self.output("heal", "status"))
+        for text in ("chunk 0 of part 3", "0 waiting, 1 beyond repair"):
+            harness.wait_for(text, lambda: self.output("heal", "status"),
+                             until=lambda shown, text=text: text in shown)
         self.assertIn("0 (part 3)", self.output("bucket", "placement", bucket, "lost"))
+        harness.wait_for("the loss is acknowledged", lambda: self.cluster.run_admin(
+            "heal", "acknowledge").returncode == 0)
+        self.cluster.wait_for_report("heal status", chunks_left=0, bytes_left=0)
+
+
+class LostUpload(JoinedClusterTest):
+    cluster_options = {"nodes": 3, "rs": "2+1"}
+
+    def test_a_lost_part_does_not_replace_the_object_until_it_is_sent_again(self):
+        name = {"Bucket": self.bucket("uploads"), "Key": "key"}
+        self.s3.put_object(Body=b"earlier", **name)
+        upload = name | {"UploadId": self.s3.create_multipart_upload(**name)["UploadId"]}
+        body = Pattern(1, 128 * KIB).bytes()
+        etag = self.s3.upload_part(PartNumber=3, Body=body, **upload)["ETag"]
+        parts = {"Parts": [{"PartNumber": 3, "ETag": etag}]}
+        self.cluster.wait_healthy()
+        for data in (body[100:164], body[-64:]):
+            damage_shard(self.cluster.dir, data)
+        self.cluster.run("scrub", "start", "--dir", self.cluster.dir)
+        self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
+
+        with self.assertRaisesRegex(botocore.exceptions.ClientError, "part 3 is damaged"):
+            self.s3.complete_multipart_upload(MultipartUpload=parts, **upload)
+        self.assertEqual(self.s3.get_object(**name)["Body"].read(), b"earlier")
+        self.s3.upload_part(PartNumber=3, Body=body, **upload)
+        self.s3.complete_multipart_upload(MultipartUpload=parts, **upload)
+        self.assertEqual(self.s3.get_object(**name)["Body"].read(), body)
 
 
 if __name__ == "__main__":

@@ -79,6 +79,7 @@ api::Heal heal_totals(const repair::HealProgress& progress, const cluster::Clust
                  .bytes_per_second = progress.bytes_per_second,
                  .limit_bytes_per_second = progress.limit_bytes_per_second,
                  .elapsed_seconds = static_cast<double>(progress.elapsed_ms) / 1000.0};
+  if (heal.chunks_left == 0) heal.bytes_left = 0;  // the leader also counts acknowledged losses
   const auto done = static_cast<double>(heal.bytes_done);
   const auto left = repair::bytes_to_heal(progress, state.repair_pending, unfound) +
                     static_cast<double>(outages.bytes_left);

@@ -40,8 +40,11 @@ void print_damaged(const api::Heal& heal) {
              counted(heal.chunks_unrepairable, "chunk"));
   for (const api::DamagedChunk& chunk : heal.damaged) {
     const std::string version = chunk.version_id ? "  version " + *chunk.version_id : "";
-    if (chunk.key) fmt::print("  {}/{}{}\n  ", chunk.bucket.value_or(""), *chunk.key, version);
-    fmt::print("  object id {}  {}  {}, {} required\n", chunk.object_id, chunk_name(chunk),
+    if (chunk.key)
+      fmt::print("  {}/{}{}\n", chunk.bucket.value_or(""), *chunk.key, version);
+    else
+      fmt::print("  an open upload, or an object whose name has not been found yet\n");
+    fmt::print("    object id {}  {}  {}, {} required\n", chunk.object_id, chunk_name(chunk),
                counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
   if (std::cmp_less(std::ranges::count_if(heal.damaged,
@@ -73,8 +76,11 @@ void print_heal(const api::Heal& heal) {
   fmt::print("state      {}\n", heal.state);
   fmt::print("done       {:.1f} %, {}, {}\n", heal.percent, counted(heal.chunks_done, "chunk"),
              size_text(heal.bytes_done));
-  fmt::print("left       {}, {}; {} waiting\n", counted(heal.chunks_left, "chunk"),
-             size_text(heal.bytes_left), heal.chunks_waiting);
+  const std::string unrepairable = heal.chunks_unrepairable > 0
+                                       ? fmt::format(", {} beyond repair", heal.chunks_unrepairable)
+                                       : "";
+  fmt::print("left       {}, {}; {} waiting{}\n", counted(heal.chunks_left, "chunk"),
+             size_text(heal.bytes_left), heal.chunks_waiting, unrepairable);
   fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
              limit == 0 ? "none" : size_text(limit) + "/s");
   fmt::print("time left  {}\n", heal.seconds_left ? duration_text(*heal.seconds_left) : "-");
@@ -107,7 +113,12 @@ void print_lost(const api::LostObjects& lost) {
   if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
   if (std::ranges::count(lost.objects, "lost", &api::LostObject::state) > 0)
-    fmt::print("before you delete any, check whether `predastore status` names a replaced drive\n");
+    fmt::print(
+        "before you delete any, run `predastore status`. If it names an earlier drive, that drive "
+        "may still have the data\n");
+  if (std::ranges::any_of(lost.objects,
+                          [](const auto& each) { return each.upload_id.has_value(); }))
+    fmt::print("an open upload needs its damaged parts again; otherwise abort it\n");
   print_scans(lost.scans);
 }
 
