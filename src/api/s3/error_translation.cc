@@ -80,6 +80,10 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::no_part: return InvalidPart;
     case Reason::part_order: return InvalidPartOrder;
     case Reason::part_too_small: return EntityTooSmall;
+    case Reason::part_lost:
+      return {ServiceUnavailable,
+              "Part " + std::string{argument_of(error)} +
+                  " is reported as damaged. Upload that part again, or retry after its repair."};
     case Reason::client_token_reused: return IdempotencyParameterMismatch;
     case Reason::malformed_version_id: return {InvalidArgument, "Invalid version id specified"};
     case Reason::no_object_lock: return missing_object_lock();

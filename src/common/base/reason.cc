@@ -30,6 +30,8 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::delete_marker, NotFound, "delete marker ", Match::prefix},
     {Reason::part_order, InvalidArgument, "part order"},
     {Reason::part_too_small, InvalidArgument, "part too small"},
+    {Reason::part_lost, Conflict, "too many shards are reported as damaged in part ",
+     Match::prefix},
     {Reason::client_token_reused, InvalidArgument, "client token"},
     {Reason::malformed_version_id, InvalidArgument, "version id"},
     {Reason::no_object_lock, InvalidArgument, "no object lock"},

@@ -22,6 +22,7 @@ enum class Reason : std::uint8_t {
   delete_marker,  // argument: "TIME VERSION"
   part_order,
   part_too_small,
+  part_lost,  // argument: the part's number
   client_token_reused,
   malformed_version_id,
   no_object_lock,

@@ -131,6 +131,7 @@ inline constexpr FeatureLevel kMinioMove = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kOwnBucketListing = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kMfaDeleteElement = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kLostPartCheck = FeatureLevel::twenty_third;
 }  // namespace feature
 
 }  // namespace predastore

@@ -154,8 +154,8 @@ TEST_F(MetaImports, a_staged_version_with_a_lost_part_is_rejected) {
         {layout.object_id, layout.chunk_index, ShardRole{static_cast<std::uint8_t>(role)}});
   run(meta_.report_damage(shards, kNever)).value();
   const PutObject command = foreign("null", 1000);
-  EXPECT_EQ(detail_of(run(meta_.import_version(command, as_importer(), upload.upload_id))),
-            "the stored data of part 1 is damaged");
+  EXPECT_EQ(reason_of(run(meta_.import_version(command, as_importer(), upload.upload_id))),
+            Reason::part_lost);
   EXPECT_FALSE(get("k"));
 }
 

@@ -43,6 +43,13 @@ class MetaUploads : public MetaTest {
     command.precondition = std::move(precondition);
     return run(service().complete_upload(std::move(command), soon()));
   }
+  static ChunkIndex second_chunk_of(const ObjectPart& part) {
+    return ChunkIndex{(part.part_number.value() * kChunksPerPartMax) + 1};
+  }
+  void damage(const ObjectPart& part, std::uint8_t role) {
+    const ShardKey shard{part.object_id, second_chunk_of(part), ShardRole{role}};
+    ASSERT_TRUE(run(service().report_damage({shard}, soon())));
+  }
   std::vector<GarbageItem> garbage() {
     run(meta_->advance(2));
     return run(service().garbage_queue(100, soon())).value();
@@ -75,19 +82,40 @@ TEST_F(MetaUploads, a_lost_part_replaces_no_object_until_it_is_sent_again) {
   const ObjectRecord intact = complete(earlier, {send(earlier, 1, 1500)}).value();
   const UploadRecord upload = create("k");
   std::vector<ObjectPart> parts{send(upload, 1, 2000), send(upload, 3, 2000)};
-  const auto damage = [this](const ObjectPart& part, std::uint8_t role) {
-    const ChunkIndex second{(part.part_number.value() * kChunksPerPartMax) + 1};
-    ASSERT_TRUE(run(service().report_damage({{part.object_id, second, ShardRole{role}}}, soon())));
-  };
   damage(parts[0], 0);  // within the parity
   damage(parts[1], 0);
   damage(parts[1], 2);
   const auto rejected = complete(upload, parts);
-  ASSERT_FALSE(rejected);
-  EXPECT_EQ(rejected.error().to_string(), "Corruption: the stored data of part 3 is damaged");
+  ASSERT_EQ(reason_of(rejected), Reason::part_lost);
+  EXPECT_EQ(argument_of(rejected.error()), "3");
   EXPECT_EQ(run(service().get_some_parts("b", "k", 0, 1, soon()))->record.etag, intact.etag);
   parts[1] = send(upload, 3, 2000);
   EXPECT_TRUE(complete(upload, parts));
+}
+
+TEST_F(MetaUploads, a_part_completes_once_repair_has_disproved_a_report) {
+  const UploadRecord upload = create("k");
+  const ObjectPart part = send(upload, 1, 2000);
+  damage(part, 0);
+  damage(part, 1);
+  EXPECT_EQ(reason_of(complete(upload, {part})), Reason::part_lost);
+  RepairItem item =
+      run(service().repair_item(part.object_id, second_chunk_of(part), soon())).value();
+  item.layout.generation = next(item.layout.generation);
+  const SwapLayout swap{item.layout, context().write_epoch, {ShardRole{1}}, item.report_count};
+  ASSERT_TRUE(run(service().swap_layout(swap, soon())));
+  EXPECT_TRUE(complete(upload, {part}));
+}
+
+TEST_F(MetaUploads, lost_parts_are_accepted_while_older_replicas_would_accept_them) {
+  TestMetaOptions options;
+  options.feature_level = FeatureLevel::twenty_second;
+  start(options);
+  const UploadRecord upload = create("k");
+  const ObjectPart part = send(upload, 1, 2000);
+  damage(part, 0);
+  damage(part, 1);
+  EXPECT_TRUE(complete(upload, {part}));
 }
 
 TEST_F(MetaUploads, a_bucket_goes_with_its_uploads_and_their_space_comes_back) {

@@ -134,9 +134,6 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
   S3Result<Reply> outcome = S3Code::InternalError;
   if (record) {
     outcome = co_await completion_reply(call, *std::move(record), entries);
-  } else if (record.error().code == ErrorCode::Corruption) {
-    outcome = S3Error{S3Code::InternalError, "The upload cannot be completed, because " +
-                                                 record.error().detail + ". Upload it again."};
   } else {
     outcome = condition.explain(to_s3_error(record.error(), ErrorContext::complete));
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/reason.h"
+
 namespace predastore::meta {
 namespace {
 
@@ -31,12 +33,10 @@ bool is_chunk_lost(State& state, const ObjectId& object_id, ChunkIndex index) {
 }
 
 Result<void> check_staged_parts(Transaction& txn, const std::vector<ObjectPart>& parts) {
-  if (txn.system.repair_pending() == 0 || !txn.has_reached(feature::kVersionGuards)) return {};
+  if (txn.system.repair_pending() == 0 || !txn.has_reached(feature::kLostPartCheck)) return {};
   for (const ObjectPart& part : parts) {
     if (has_lost_chunk(txn.state, part))
-      return make_error(
-          ErrorCode::Corruption,
-          "the stored data of part " + std::to_string(part.part_number.value()) + " is damaged");
+      return make_error(Reason::part_lost, std::to_string(part.part_number.value()));
   }
   return {};
 }

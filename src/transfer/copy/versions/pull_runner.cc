@@ -13,7 +13,8 @@ constexpr Duration kTaskRetryDelay = 500ms;  // doubles with each attempt
 // The source has already retried its own errors. A mismatch gets one more read.
 bool is_worth_retrying(const Error& error, int attempt) {
   if (as_source_error(error)) return false;
-  if (error.code == ErrorCode::Corruption) return attempt == 1;
+  if (error.code == ErrorCode::Corruption || reason_of(error) == Reason::part_lost)
+    return attempt == 1;
   return attempt < kTaskAttemptsMax &&
          (error.code == ErrorCode::Unavailable || error.code == ErrorCode::TimedOut ||
           error.code == ErrorCode::NotLeader || error.code == ErrorCode::StaleEpoch);

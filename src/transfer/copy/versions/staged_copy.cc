@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "copy/source/part_layout.h"
 #include "copy/versions/local_range.h"
@@ -63,7 +64,7 @@ class StagedCopy {
     }
     const Result<void> committed = co_await commit(*std::move(record));
     // Otherwise every further attempt would resume with the damaged part.
-    if (!committed && committed.error().code == ErrorCode::Corruption) co_await discard();
+    if (reason_of(committed) == Reason::part_lost) co_await discard();
     co_return committed;
   }
 
