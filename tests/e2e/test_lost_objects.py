@@ -76,8 +76,13 @@ class LostPart(JoinedClusterTest):
         self.s3.complete_multipart_upload(
             MultipartUpload={"Parts": [{"PartNumber": 3, "ETag": etag}]}, **upload)
         self.cluster.wait_healthy()
-        for data in (repaired[100:164], lost[100:164], lost[-64:]):
+        for data in (lost[100:164], lost[-64:]):
             damage_shard(self.cluster.dir, data)
+        self.cluster.run_admin("scrub", "start", "--wait")
+        # The count of repairs restarts when the queue empties, which the lost chunk now prevents.
+        self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
+        damage_shard(self.cluster.dir, repaired[100:164])
+        self.assertEqual(self.s3.get_object(Bucket=bucket, Key="repaired")["Body"].read(), repaired)
         self.output("scrub", "start")
 
         status = self.cluster.wait_for_report("heal status", lambda heal: heal["chunks_done"] > 0,
@@ -92,6 +97,7 @@ class LostPart(JoinedClusterTest):
         harness.wait_for("the loss is acknowledged", lambda: self.cluster.run_admin(
             "heal", "acknowledge").returncode == 0)
         self.cluster.wait_for_report("heal status", chunks_left=0, bytes_left=0)
+        self.assertIn("0 chunks, 0 B; 0 waiting\n", self.output("heal", "status"))
 
 
 class LostUpload(JoinedClusterTest):
@@ -110,7 +116,7 @@ class LostUpload(JoinedClusterTest):
         self.cluster.run("scrub", "start", "--dir", self.cluster.dir)
         self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
 
-        with self.assertRaisesRegex(botocore.exceptions.ClientError, "part 3 is damaged"):
+        with self.assertRaisesRegex(botocore.exceptions.ClientError, "Part 3 is reported"):
             self.s3.complete_multipart_upload(MultipartUpload=parts, **upload)
         self.assertEqual(self.s3.get_object(**name)["Body"].read(), b"earlier")
         self.s3.upload_part(PartNumber=3, Body=body, **upload)

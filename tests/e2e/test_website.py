@@ -116,8 +116,9 @@ class Website(unittest.TestCase):
         damage_shard(self.cluster.dir, document[-64:])
         with self.assertRaises((http.client.IncompleteRead, ConnectionResetError)):
             self.get("/missing")
-        log = self.cluster.expect_log('"aborted":true')
-        [line] = [each for each in log.splitlines() if '"aborted":true' in each]
+        [line] = harness.wait_for("the request is logged", lambda: [
+            each for each in self.cluster.expect_log('"aborted":true').splitlines()
+            if '"aborted":true' in each and '"bucket":"interrupted"' in each])
         self.assertIn('"code":"InternalError"', line)
         self.assertIn('"level":"warn"', line)
 

@@ -76,9 +76,10 @@ void print_heal(const api::Heal& heal) {
   fmt::print("state      {}\n", heal.state);
   fmt::print("done       {:.1f} %, {}, {}\n", heal.percent, counted(heal.chunks_done, "chunk"),
              size_text(heal.bytes_done));
-  const std::string unrepairable = heal.chunks_unrepairable > 0
-                                       ? fmt::format(", {} beyond repair", heal.chunks_unrepairable)
-                                       : "";
+  // Acknowledged losses are not left to repair.
+  const std::uint64_t lost =
+      heal.chunks_unrepairable - std::min(heal.chunks_unrepairable, heal.chunks_acknowledged);
+  const std::string unrepairable = lost > 0 ? fmt::format(", {} beyond repair", lost) : "";
   fmt::print("left       {}, {}; {} waiting{}\n", counted(heal.chunks_left, "chunk"),
              size_text(heal.bytes_left), heal.chunks_waiting, unrepairable);
   fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
@@ -117,8 +118,8 @@ void print_lost(const api::LostObjects& lost) {
         "before you delete any, run `predastore status`. If it names an earlier drive, that drive "
         "may still have the data\n");
   if (std::ranges::any_of(lost.objects,
-                          [](const auto& each) { return each.upload_id.has_value(); }))
-    fmt::print("an open upload needs its damaged parts again; otherwise abort it\n");
+                          [](const auto& each) { return each.upload_id && each.state == "lost"; }))
+    fmt::print("a lost upload completes only if its client sends the damaged parts again\n");
   print_scans(lost.scans);
 }
 
