@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import http.client
 import re
+import shutil
 import socket
 import socketserver
 import subprocess
@@ -15,6 +16,9 @@ from typing import BinaryIO
 
 import harness
 from s3_store import Store
+
+# On a busy machine, reading a larger body before sending it outlasts the import's idle timeout.
+BUFFERED_BYTES_MAX = 32 * harness.MIB
 
 
 @dataclasses.dataclass
@@ -171,7 +175,10 @@ class _Connection(socketserver.StreamRequestHandler):
             while request := _read_request(self.rfile, node):
                 self._read_body(request)
                 self.server.requests.append(request)
-                reply = self._respond(request)
+                reply = self._apply_rules(request)
+                if reply is None:
+                    self._pass_through(request)
+                    continue
                 self._send(request, reply)
                 if reply.cut_at is not None:
                     self.connection.shutdown(socket.SHUT_RDWR)
@@ -185,18 +192,27 @@ class _Connection(socketserver.StreamRequestHandler):
         if len(request.body) < size:
             raise ConnectionError
 
-    def _respond(self, request: Request) -> Reply:
+    def _apply_rules(self, request: Request) -> Reply | None:
         for rule in self.server.rules:
-            if reply := rule(request, lambda: self._forward(request)):
+            if reply := rule(request, lambda: _read_reply(self._forward(request))):
                 return reply
-        return self._forward(request)
+        return None
 
-    def _forward(self, request: Request) -> Reply:
+    def _forward(self, request: Request) -> http.client.HTTPResponse:
         """If the source closes its connection, the exception closes the client's too."""
         body = request.body or None
         self._upstream.request(request.method, request.target, body, request.headers)
-        response = self._upstream.getresponse()
-        return Reply(response.status, response.read(), response.getheaders())
+        return self._upstream.getresponse()
+
+    def _pass_through(self, request: Request) -> None:
+        response = self._forward(request)
+        if (response.length or 0) <= BUFFERED_BYTES_MAX:
+            self._send(request, _read_reply(response))
+            return
+        self.wfile.write(_head(response.status, response.getheaders()))
+        shutil.copyfileobj(response, self.wfile, harness.MIB)
+        if response.length:
+            raise ConnectionError
 
     def _send(self, request: Request, reply: Reply) -> None:
         headers = reply.headers
@@ -204,10 +220,18 @@ class _Connection(socketserver.StreamRequestHandler):
             framing = ("content-length", "transfer-encoding")
             headers = [(name, value) for name, value in headers if name.lower() not in framing]
             headers.append(("Content-Length", str(len(reply.body))))
-        lines = [f"HTTP/1.1 {reply.status} {http.client.responses[reply.status]}"]
-        lines += [f"{name}: {value}" for name, value in headers]
         body = b"" if request.method == "HEAD" else reply.body[: reply.cut_at]
-        self.wfile.write("\r\n".join([*lines, "", ""]).encode("latin-1") + body)
+        self.wfile.write(_head(reply.status, headers) + body)
+
+
+def _read_reply(response: http.client.HTTPResponse) -> Reply:
+    return Reply(response.status, response.read(), response.getheaders())
+
+
+def _head(status: int, headers: list[tuple[str, str]]) -> bytes:
+    lines = [f"HTTP/1.1 {status} {http.client.responses[status]}"]
+    lines += [f"{name}: {value}" for name, value in headers]
+    return "\r\n".join([*lines, "", ""]).encode("latin-1")
 
 
 def _read_request(stream: BinaryIO, node: int | None) -> Request | None:
