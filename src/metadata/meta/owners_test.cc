@@ -85,14 +85,19 @@ TEST_F(LostOwners, include_an_upload_and_then_its_object) {
   upload = run(service().create_upload(upload, soon())).value();
   complete.upload_id = upload.upload_id;
   complete.incarnation = upload.incarnation;
+  const PutPart replaced = objects_.put_part(upload, 2, 2000, context());
+  ASSERT_TRUE(run(service().put_part(replaced, soon())));
+  damage(replaced.layouts.back(), 3);
+  EXPECT_EQ(list_lost().owners.at(0).upload_id, upload.upload_id);
+  std::vector<ChunkLayout> chunks;
   for (std::uint16_t number = 1; number <= 3; ++number) {
     const PutPart command = objects_.put_part(upload, number, 2000, context());
     ASSERT_TRUE(run(service().put_part(command, soon())));
     complete.parts.push_back({PartNumber{number}, to_hex(as_bytes(command.part.etag_md5))});
-    if (number > 1) damage(command.layouts.back(), 3);
+    if (number > 1) chunks.push_back(command.layouts.back());
   }
-  EXPECT_EQ(list_lost().owners.at(0).upload_id, upload.upload_id);
   ASSERT_TRUE(run(service().complete_upload(complete, soon())));
+  for (const ChunkLayout& chunk : chunks) damage(chunk, 3);
   const OwnerPage lost = list_lost();
   ASSERT_EQ(lost.owners.size(), 1U);
   EXPECT_EQ(lost.owners[0].upload_id, "");
