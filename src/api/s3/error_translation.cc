@@ -69,6 +69,12 @@ S3Error pool_is_full(const Error& error) {
                      " does not have enough free space to complete this request."};
 }
 
+S3Error part_is_lost(const Error& error) {
+  return S3Error{ServiceUnavailable,
+                 "Part " + std::string{argument_of(error)} +
+                     " is reported as damaged. Upload that part again, or retry after its repair."};
+}
+
 // The switch has no default, so a new reason does not compile until it is listed here.
 S3Error translate_reason(const Error& error, ErrorContext context) {
   switch (reason_of(error)) {
@@ -80,10 +86,7 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::no_part: return InvalidPart;
     case Reason::part_order: return InvalidPartOrder;
     case Reason::part_too_small: return EntityTooSmall;
-    case Reason::part_lost:
-      return {ServiceUnavailable,
-              "Part " + std::string{argument_of(error)} +
-                  " is reported as damaged. Upload that part again, or retry after its repair."};
+    case Reason::part_lost: return part_is_lost(error);
     case Reason::client_token_reused: return IdempotencyParameterMismatch;
     case Reason::malformed_version_id: return {InvalidArgument, "Invalid version id specified"};
     case Reason::no_object_lock: return missing_object_lock();
