@@ -398,7 +398,11 @@ Task<void> DriveWriter::abandon_file() {
   // next recovery must not find it there, serve it, and lose it with the power.
   if (is_needed) {
     const auto cut = co_await file->truncate(durable_bytes);
-    if (cut) used_bytes_ -= size_bytes - durable_bytes;
+    if (cut) {
+      used_bytes_ -= size_bytes - durable_bytes;
+      // Later decisions ignore the failed ones, so a power cut must not restore them.
+      (void)co_await file->sync();
+    }
   }
   if (!is_needed) {  // a full drive must not fill with files that hold nothing
     const auto removed =

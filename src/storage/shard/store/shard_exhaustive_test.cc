@@ -76,6 +76,18 @@ class ShardExhaustive : public ::testing::Test {
     return calls > operation;
   }
 
+  void fail_each_call(const Sequence3& steps) {
+    for (const ErrorCode code : {ErrorCode::Io, ErrorCode::NoSpace}) {
+      for (const bool is_lasting : {false, true}) {
+        for (std::uint64_t operation = 0; fail_at(steps, operation, code, is_lasting);
+             ++operation) {
+          ASSERT_LT(operation, 500U) << name_of(steps);
+          if (HasFailure()) FAIL() << name_of(steps) << " failing at " << operation;
+        }
+      }
+    }
+  }
+
   SequenceRun prepared_;
   DriveImage image_;
   std::uint64_t cut_count_ = 0;
@@ -106,20 +118,21 @@ TEST_F(ShardExhaustive, power_cut_at_every_operation_of_every_sequence) {
 
 TEST_F(ShardExhaustive, an_error_at_every_call_of_every_sequence) {
   for (const Sequence3& steps : all_sequences(61)) {
-    for (const ErrorCode code : {ErrorCode::Io, ErrorCode::NoSpace}) {
-      for (const bool is_lasting : {false, true}) {
-        for (std::uint64_t operation = 0; fail_at(steps, operation, code, is_lasting);
-             ++operation) {
-          ASSERT_LT(operation, 500U) << name_of(steps);
-          if (HasFailure()) FAIL() << name_of(steps) << " failing at " << operation;
-        }
-        if (HasFailure()) FAIL() << name_of(steps);
-      }
-    }
+    fail_each_call(steps);
+    if (HasFailure()) FAIL() << name_of(steps);
   }
   EXPECT_GT(cut_count_, 2000U);
   EXPECT_GT(answered_, 1000U);
   std::printf("%llu errors\n", static_cast<unsigned long long>(cut_count_));
+}
+
+// The first step keeps the file in use, the second fails in it, and the third is acknowledged.
+TEST_F(ShardExhaustive, a_failed_commit_does_not_override_a_later_commit) {
+  fail_each_call({Step::put_small, Step::overwrite, Step::put_small});
+}
+
+TEST_F(ShardExhaustive, a_failed_commit_does_not_override_a_later_removal) {
+  fail_each_call({Step::put_large, Step::put_small, Step::remove_small});
 }
 
 }  // namespace
