@@ -4,6 +4,7 @@
 
 #include "base/build_name.h"
 #include "cluster/members/founders.h"
+#include "cluster/members/metadata_contacts.h"
 #include "meta/queries/own_nodes.h"
 #include "model/node_digest.h"
 #include "node/node_parts.h"
@@ -251,7 +252,10 @@ Task<Result<void>> Node::open_metadata() {
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
   meta_options.read_only_reason = config().read_only_reason;
-  meta_options.others = [this] { return others(); };
+  meta_options.others = [this, contacts = cluster::MetadataContacts{}]() mutable {
+    return parts_->registry ? contacts.select(others(), registry().voters())
+                            : std::vector<NodeId>{};
+  };
   meta_options.voters = [this] { return registry().voters(); };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
   meta_options.agree_time = std::bind_front(&cluster::Clocks::entry_time, &parts_->clocks);

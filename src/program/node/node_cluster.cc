@@ -135,6 +135,10 @@ Task<Result<void>> Node::open_replica() {
     for (const NodeId caller : parts_->callers) {
       if (std::ranges::find(known, caller) == known.end()) known.push_back(caller);
     }
+    // The search for the leader prefers the first nodes. A founder must query all of them.
+    const std::vector<NodeId> voters = parts_->registry ? registry().voters() : known;
+    std::ranges::stable_partition(
+        known, [&voters](NodeId node) { return std::ranges::count(voters, node) > 0; });
     return known;
   };
   const cluster::MemberReplica::Parts parts{parts_->server, parts_->client, *parts_->state_machine};

@@ -1,4 +1,5 @@
-// The default voters and scheme of whole clusters of five and six nodes.
+// Whole clusters of five or more nodes: their default voters and scheme, and their search for a
+// leader.
 #include <gtest/gtest.h>
 
 #include "cluster/members/membership.h"
@@ -8,6 +9,26 @@
 
 namespace predastore::sim {
 namespace {
+
+class CountingTransport final : public net::Transport {
+ public:
+  CountingTransport(std::unique_ptr<net::Transport> inner, std::size_t& requests)
+      : inner_(std::move(inner)), requests_(requests) {}
+  void set_address(NodeId node, std::string address) override {
+    inner_->set_address(node, std::move(address));
+  }
+  Task<Result<std::unique_ptr<net::Stream>>> open(NodeId peer, net::Lane lane,
+                                                  Instant deadline) override {
+    ++requests_;
+    return inner_->open(peer, lane, deadline);
+  }
+  Task<Result<std::unique_ptr<net::Stream>>> accept() override { return inner_->accept(); }
+  Task<void> stop() override { return inner_->stop(); }
+
+ private:
+  std::unique_ptr<net::Transport> inner_;
+  std::size_t& requests_;
+};
 
 class LargeCluster : public ::testing::Test {
  protected:
@@ -23,6 +44,7 @@ class LargeCluster : public ::testing::Test {
   }
   void start(std::size_t count, std::size_t founder_count) {
     const auto make = [this, count, founder_count](std::size_t machine, Life& life) {
+      life.transport = std::make_unique<CountingTransport>(std::move(life.transport), requests_);
       return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, count, tunables_,
                                            founder_count);
     };
@@ -48,7 +70,29 @@ class LargeCluster : public ::testing::Test {
     }
     return found;
   }
+  bool can_read(std::size_t machine) {
+    auto read = node(machine).meta().list_buckets(soon());
+    return try_run(cluster_->life(machine)->host.process, std::move(read), soon() + 60s)
+        .value()
+        .has_value();
+  }
+  // Separates the three voters from each other. Shuts the cluster down afterwards.
+  std::size_t count_requests_per_node_without_quorum(std::size_t node_count) {
+    tunables_.is_rs_automatic = false;
+    start(node_count, 3);
+    const std::vector<NodeId> all = voters();
+    for (std::size_t i = 0; i < all.size(); ++i)
+      cluster_->network().block(all[i], all[(i + 1) % all.size()]);
+    pass(10s);
+    requests_ = 0;
+    pass(5s);
+    const std::size_t count = requests_ / node_count;
+    EXPECT_TRUE(cluster_->shut_down());
+    scheduler_.settle();
+    return count;
+  }
 
+  std::size_t requests_ = 0;
   Scheduler scheduler_{6};
   Tunables tunables_;
   std::unique_ptr<Cluster> cluster_;
@@ -114,6 +158,33 @@ TEST_F(LargeCluster, a_promotion_succeeds_if_a_concurrent_one_is_faster) {
   EXPECT_TRUE(promoted.has_value()) << promoted.error().to_string();
   EXPECT_EQ(voters().size(), 4U);
   EXPECT_EQ(run(meta::settings::kVoterCount.get(node(0).meta(), soon())).value(), 4U);
+}
+
+TEST_F(LargeCluster, the_search_for_a_leader_costs_a_node_no_more_in_a_larger_cluster) {
+  const std::size_t small = count_requests_per_node_without_quorum(8);
+  const std::size_t large = count_requests_per_node_without_quorum(24);
+  EXPECT_LT(large, small * 3 / 2) << small << " with 8 nodes";
+}
+
+TEST_F(LargeCluster, a_node_finds_a_new_voter_if_it_reaches_no_other_node) {
+  constexpr std::size_t kCutOff = 3;
+  constexpr std::size_t kPromoted = 11;
+  tunables_.is_rs_automatic = false;
+  start(12, 3);
+  const NodeId cut_off = cluster_->node_of(kCutOff);
+  const NodeId promoted = cluster_->node_of(kPromoted);
+  cluster_->network().isolate(cut_off);
+  ASSERT_TRUE(run(node(0).membership().change(cluster::MemberVerb::add, promoted, soon())));
+  pass(5s);
+  const Result<void> changed = run(node(0).membership().change_by_operator(
+      cluster_->life(0)->host.clock, node(0).meta(), cluster::MemberVerb::promote, promoted));
+  ASSERT_TRUE(changed.has_value()) << changed.error().to_string();
+  ASSERT_FALSE(can_read(kCutOff));
+
+  cluster_->network().unblock(cut_off, promoted);
+  cluster_->network().unblock(promoted, cut_off);
+  pass(30s);
+  EXPECT_TRUE(can_read(kCutOff));
 }
 
 }  // namespace

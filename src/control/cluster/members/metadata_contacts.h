@@ -1,0 +1,33 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "model/ids.h"
+
+namespace predastore::cluster {
+
+// Selects the nodes through which a query or proposal is retried when the leader does not respond.
+// If every node tried all others, the load would grow with the square of the cluster's size.
+class MetadataContacts {
+ public:
+  static constexpr std::size_t kNonVotersMax = 3;
+
+  // Returns the voters among `nodes`, followed by a few others in rotation, because `voters` may be
+  // outdated.
+  std::vector<NodeId> select(const std::vector<NodeId>& nodes, const std::vector<NodeId>& voters) {
+    std::vector<NodeId> selected;
+    std::vector<NodeId> others;
+    for (const NodeId node : nodes)
+      (std::ranges::count(voters, node) > 0 ? selected : others).push_back(node);
+    for (std::size_t i = 0; i < std::min(others.size(), kNonVotersMax); ++i)
+      selected.push_back(others[turn_++ % others.size()]);
+    return selected;
+  }
+
+ private:
+  std::size_t turn_ = 0;
+};
+
+}  // namespace predastore::cluster
