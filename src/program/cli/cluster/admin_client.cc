@@ -28,6 +28,8 @@ constexpr Duration kConnectTimeout = 1s;  // before another node is used
 constexpr Duration kOnlyNodeConnectTimeout = 10s;
 constexpr Duration kAnswerTimeout = 5s;
 constexpr Duration kFirstNodePatience = 2s;
+// A node tests every link of the cluster for each status request.
+constexpr std::size_t kConcurrentStatusRequestsMax = 8;
 constexpr std::chrono::days kClientExpiryNotice{30};
 constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node asks others for 2 s
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
@@ -58,13 +60,15 @@ class Questions {
 
   Task<StatusAnswer> ask(std::vector<node::NodeEntry> nodes, StatusScope scope) {
     known_ = std::move(nodes);
-    if (scope == StatusScope::cluster && !known_.empty()) {
-      ask_more({known_.front()});
-      if (pending_ > 0) (void)co_await answered_.wait_until(env_.clock.now() + kFirstNodePatience);
+    const Instant alone_until = env_.clock.now() + kFirstNodePatience;
+    while (scope == StatusScope::cluster && views_.empty() && env_.clock.now() < alone_until) {
+      ask_more(1);
+      if (pending_ == 0) break;
+      (void)co_await answered_.wait_until(alone_until);
     }
     Instant patience = kNever;
     while (!is_concluded_ || scope == StatusScope::every_node) {
-      ask_more(known_);
+      ask_more(scope == StatusScope::cluster ? kConcurrentStatusRequestsMax : known_.size());
       if (pending_ == 0) break;
       const bool has_answer = !views_.empty();
       if (has_answer && patience == kNever) patience = env_.clock.now() + kOthersPatience;
@@ -103,8 +107,9 @@ class Questions {
                     own->to_text(), own->serial, time_text(own->ends_ms))};
   }
 
-  void ask_more(const std::vector<node::NodeEntry>& nodes) {
-    for (const node::NodeEntry& node : nodes) {
+  void ask_more(std::size_t pending_max) {
+    for (const node::NodeEntry& node : known_) {
+      if (pending_ >= pending_max) return;
       if (responded_.contains(node.id) || !asked_.emplace(node.id, node.admin_address).second)
         continue;
       ++pending_;
