@@ -87,6 +87,7 @@ class LargeCluster : public ::testing::Test {
     requests_ = 0;
     pass(5s);
     const std::size_t count = requests_ / node_count;
+    EXPECT_FALSE(can_read(node_count - 1));
     EXPECT_TRUE(cluster_->shut_down());
     scheduler_.settle();
     return count;
@@ -160,10 +161,11 @@ TEST_F(LargeCluster, a_promotion_succeeds_if_a_concurrent_one_is_faster) {
   EXPECT_EQ(run(meta::settings::kVoterCount.get(node(0).meta(), soon())).value(), 4U);
 }
 
-TEST_F(LargeCluster, the_search_for_a_leader_costs_a_node_no_more_in_a_larger_cluster) {
+// The average rises with the share of nodes without a replica, which search more than the voters.
+TEST_F(LargeCluster, thrice_the_nodes_do_not_double_the_requests_of_each_without_a_leader) {
   const std::size_t small = count_requests_per_node_without_quorum(8);
   const std::size_t large = count_requests_per_node_without_quorum(24);
-  EXPECT_LT(large, small * 3 / 2) << small << " with 8 nodes";
+  EXPECT_LT(large, 2 * small) << small << " with 8 nodes";
 }
 
 TEST_F(LargeCluster, a_node_finds_a_new_voter_if_it_reaches_no_other_node) {
