@@ -23,9 +23,9 @@ struct StatusAnswer {
 
 enum class StatusScope : std::uint8_t { cluster, every_node };
 
-// Queries the node of `config`. Unless it soon sends a conclusive response, also queries all other
-// nodes, including those that the responses name. identity.h says whose certificate is shown. Runs
-// the loop of `host`. Errors: the certificate or its key cannot be read.
+// Queries the first reachable node, starting with that of `config`. Without a prompt, conclusive
+// response, also queries others, including those that responses name. identity.h says whose
+// certificate is shown. Runs the loop of `host`. Errors: the certificate or key cannot be read.
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config,
                                 StatusScope scope = StatusScope::cluster);
 
