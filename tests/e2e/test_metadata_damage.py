@@ -82,7 +82,11 @@ class ThreeVoters(DamageTest):
         self.expect_object(2, "cold")
         self.assertEqual(self.replicas(), before)
 
-        file = self.flip(3, "cold", "raft*/*.log")
+        # The log may have been trimmed since the restart. A damaged last entry is a torn write.
+        for key in ("logged", "later"):
+            self.bodies[key] = os.urandom(20 * harness.KIB)
+            self.cluster.boto3(3).put_object(Bucket=BUCKET, Key=key, Body=self.bodies[key])
+        file = self.flip(3, "logged", "raft*/*.log")
         self.cluster.report("scrub start --node n3")
         harness.wait_for(
             "n3 votes as a new replica",
