@@ -115,6 +115,9 @@ Task<Result<void>> Node::open_replica() {
   options.holds_shards = parts_->had_data;
   options.is_founded = parts_->members_file->exists();
   options.growth = parts_->members_file->growth();
+  options.voters = [this, first_voters = options.first_voters] {
+    return parts_->registry ? registry().voters() : first_voters;
+  };
   options.note_promotion = [this](NodeId node, Instant deadline) {
     return meta::settings::kPromotion.put(meta(), 1, deadline, meta::settings::id_of(node));
   };
@@ -135,10 +138,6 @@ Task<Result<void>> Node::open_replica() {
     for (const NodeId caller : parts_->callers) {
       if (std::ranges::find(known, caller) == known.end()) known.push_back(caller);
     }
-    // The search for the leader prefers the first nodes. A founder must query all of them.
-    const std::vector<NodeId> voters = parts_->registry ? registry().voters() : known;
-    std::ranges::stable_partition(
-        known, [&voters](NodeId node) { return std::ranges::count(voters, node) > 0; });
     return known;
   };
   const cluster::MemberReplica::Parts parts{parts_->server, parts_->client, *parts_->state_machine};

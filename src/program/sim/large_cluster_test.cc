@@ -189,5 +189,22 @@ TEST_F(LargeCluster, a_node_finds_a_new_voter_if_it_reaches_no_other_node) {
   EXPECT_TRUE(can_read(kCutOff));
 }
 
+TEST_F(LargeCluster, wiped_founders_create_no_second_group_while_any_node_has_a_replica) {
+  constexpr std::size_t kFounders = 3;
+  constexpr std::size_t kLearner = 11;
+  tunables_.is_rs_automatic = false;
+  start(12, kFounders);
+  ASSERT_TRUE(run(
+      node(0).membership().change(cluster::MemberVerb::add, cluster_->node_of(kLearner), soon())));
+  pass(5s);
+  for (std::size_t i = 0; i < kFounders; ++i) {
+    cluster_->kill(i, Cluster::Death::power);
+    cluster_->disk(i).wipe();
+  }
+  for (std::size_t i = 0; i < kFounders; ++i) cluster_->start(i);
+  pass(20s);
+  for (std::size_t i = 0; i < kFounders; ++i) EXPECT_EQ(node(i).members().group_id(), 0U) << i;
+}
+
 }  // namespace
 }  // namespace predastore::sim

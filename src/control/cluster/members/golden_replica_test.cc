@@ -46,6 +46,7 @@ class GoldenNode {
     options.cluster = golden_cluster();
     options.self = NodeId{1};
     options.first_voters = {NodeId{1}};
+    options.voters = [] { return std::vector{NodeId{1}}; };
     options.replica.log_file_bytes = 16 * 1024;
     auto replica =
         run(MemberReplica::open(env_, std::move(options), {server_, client_, *state_},

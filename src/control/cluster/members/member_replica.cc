@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/members/metadata_contacts.h"
 #include "env/beat.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
@@ -45,8 +46,13 @@ MemberReplica::MemberReplica(Environment env, MemberReplicaOptions options, Part
       server_(parts.server),
       client_(parts.client),
       state_machine_(parts.state),
-      peers_(peers),
-      remote_(env, std::move(ask), std::move(peers), [this] { return needs_remote(); }),
+      peers_(std::move(peers)),
+      remote_(
+          env, std::move(ask),
+          [this, contacts = MetadataContacts{}]() mutable {
+            return contacts.select(peers_(), options_.voters());
+          },
+          [this] { return needs_remote(); }),
       led_at_(env.clock.now()),
       stopping_(env.clock),
       became_(env.clock),

@@ -34,6 +34,7 @@ struct MemberReplicaOptions {
   bool holds_shards = false;         // a node of a new cluster has none
   bool is_founded = false;           // the cluster is known to exist (members_file.h)
   GrowthMark growth{};
+  RemoteReplica::Nodes voters;   // as last known; they are queried in each search for the leader
   raft::ReplicaOptions replica;  // but for who it is
   // Notes in the metadata that the replica of a node is to vote when it has caught up, so that
   // the next leader knows it too (promotions.h).

@@ -8,7 +8,7 @@
 
 namespace predastore::cluster {
 
-// Selects the nodes through which a query or proposal is retried when the leader does not respond.
+// Selects the nodes to contact when the leader is unknown or does not respond.
 // If every node tried all others, the load would grow with the square of the cluster's size.
 class MetadataContacts {
  public:

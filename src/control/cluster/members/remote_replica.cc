@@ -7,18 +7,6 @@ namespace {
 
 constexpr Duration kLookInterval = 300ms;
 constexpr Duration kAskTimeout = 1s;
-constexpr std::size_t kPreferredPeers = 5;
-constexpr std::size_t kSampledPeersMax = 8;
-
-// Keeps the first peers, which are the known voters, and a few random ones in case that knowledge
-// is outdated. If every node queried all others, the load would keep a slow leader slow.
-std::vector<NodeId> sample_peers(std::vector<NodeId> peers, Random& random) {
-  if (peers.size() <= kSampledPeersMax) return peers;
-  for (std::size_t i = kPreferredPeers; i < kSampledPeersMax; ++i)
-    std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
-  peers.resize(kSampledPeersMax);
-  return peers;
-}
 
 }  // namespace
 
@@ -64,8 +52,7 @@ Task<void> RemoteReplica::look() {
   best.term = status_.term;
   const Instant deadline = env_.clock.now() + kAskTimeout;
   TaskGroup questions{env_.executor, env_.clock};
-  for (const NodeId node : sample_peers(peers_(), env_.random))
-    questions.spawn(ask_one(node, deadline, &best));
+  for (const NodeId node : peers_()) questions.spawn(ask_one(node, deadline, &best));
   (void)co_await questions.join();
   status_.leader = best.leader;
   status_.term = std::max(status_.term, best.term);
