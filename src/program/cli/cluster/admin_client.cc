@@ -128,6 +128,7 @@ class Questions {
       }
       if (responded_.insert(node.id).second) views_.push_back({node.id, *std::move(answer)});
       is_concluded_ = is_concluded_ || is_conclusive(views_.back());
+      if (views_.size() == 1) alternate_by_reachability(known_, views_.front());
     } else {
       if (answer.error().code == ErrorCode::Unauthorized) ++untrusted_;
       problems_.emplace_back(node.id, problem_at(node, answer.error()));

@@ -2,13 +2,22 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <tuple>
 
 #include "admin/api/status.h"
 #include "cli/cluster/admin_call.h"
 
 namespace predastore::cli {
+namespace {
+
+NodeId id_of_listed(const api::NodeStatus& node) {
+  return NodeId{std::strtoull(node.id.c_str(), nullptr, 16)};
+}
+
+}  // namespace
 
 bool is_conclusive(const NodeView& view) {
   const auto status = decode_response<api::Status>(view.json);
@@ -41,11 +50,27 @@ std::vector<node::NodeEntry> nodes_in(const std::string& text) {
   std::vector<node::NodeEntry> result;
   for (const api::NodeStatus& node : decode_response<api::Status>(text).nodes) {
     node::NodeEntry& entry = result.emplace_back();
-    entry.id = NodeId{std::strtoull(node.id.c_str(), nullptr, 16)};
+    entry.id = id_of_listed(node);
     entry.name = node.name;
     entry.admin_address = node.admin_address;
   }
   return result;
+}
+
+void alternate_by_reachability(std::vector<node::NodeEntry>& nodes, const NodeView& view) {
+  std::set<NodeId> down_ids;
+  for (const api::NodeStatus& node : decode_response<api::Status>(view.json).nodes) {
+    if (node.state == "down") down_ids.insert(id_of_listed(node));
+  }
+  std::vector<node::NodeEntry> up;
+  std::vector<node::NodeEntry> down;
+  for (node::NodeEntry& node : nodes)
+    (down_ids.contains(node.id) ? down : up).push_back(std::move(node));
+  nodes.clear();
+  for (std::size_t i = 0; i < std::max(up.size(), down.size()); ++i) {
+    if (i < up.size()) nodes.push_back(std::move(up[i]));
+    if (i < down.size()) nodes.push_back(std::move(down[i]));
+  }
 }
 
 node::NodeEntry responder_of(const NodeView& view) {

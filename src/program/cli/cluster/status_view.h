@@ -51,6 +51,9 @@ const NodeView* best_informed(const std::vector<NodeView>& views);
 
 // Where the nodes are that an answer names: id, name and administration address.
 std::vector<node::NodeEntry> nodes_in(const std::string& json);
+// Reorders `nodes` so that those that are down in `view` alternate with the others. The first few
+// then include both sides of a partition.
+void alternate_by_reachability(std::vector<node::NodeEntry>& nodes, const NodeView& view);
 // The entry of the node that sent `view`. Its name is its id if the node does not list itself.
 node::NodeEntry responder_of(const NodeView& view);
 

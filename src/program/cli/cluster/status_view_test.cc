@@ -42,6 +42,18 @@ TEST(StatusView, of_older_servers_the_most_cautious_is_shown) {
             3U);
 }
 
+TEST(StatusView, the_first_nodes_to_query_include_both_sides_of_a_partition) {
+  admin::api::Status status{.state = "unavailable"};
+  for (int id = 1; id <= 9; ++id)
+    status.nodes.push_back({.id = std::to_string(id), .state = id <= 6 ? "up" : "down"});
+  const NodeView minority = view(1, status);
+  std::vector<node::NodeEntry> nodes = nodes_in(minority.json);
+  alternate_by_reachability(nodes, minority);
+  std::string order;
+  for (const node::NodeEntry& node : nodes) order += std::to_string(node.id.value());
+  EXPECT_EQ(order, "172839456");
+}
+
 TEST(StatusText, no_answer_is_not_said_to_be_lost_data) {
   const std::string silent =
       status_text(R"({"state":"unavailable","answered":false,"readable":false,"nodes":[]})");
