@@ -400,7 +400,8 @@ Task<void> DriveWriter::abandon_file() {
     const auto cut = co_await file->truncate(durable_bytes);
     if (cut) {
       used_bytes_ -= size_bytes - durable_bytes;
-      // Later decisions ignore the failed ones, so a power cut must not restore them.
+      // Later decisions ignore the failed ones, so a power cut must not restore them. The caller
+      // has already counted an error against the drive.
       (void)co_await file->sync();
     }
   }
