@@ -8,6 +8,7 @@ from harness import KIB, MIB, wait_for
 from import_dataset import data
 from import_fixture import ImportTest
 from import_support import TIMEOUT, Importer
+from shard_damage import damage_shard
 from source_proxy import Gate
 
 
@@ -43,6 +44,21 @@ class Resume(ImportTest):
             self.copy.put(bucket, "parts", b"local")
         wait_for("the part is removed", lambda: self.staged_parts(bucket) == 0, TIMEOUT)
         self.assertEqual(self.copy.call("GET", bucket, "parts").body, b"local")
+
+    def test_a_part_that_is_lost_before_its_version_is_complete_is_copied_again(self) -> None:
+        bucket, last = "damaged", data(8, 128 * KIB)
+        self.source.create_bucket(bucket)
+        self.source.put_parts(bucket, "large", {1: data(7, 5 * MIB), 2: last})
+        with self.proxy.applying(Gate(lambda r: r.is_download and r.first_byte == 0)):
+            self.importer.run("start", bucket)
+            wait_for("a part is stored", lambda: self.staged_parts(bucket) == 1, TIMEOUT)
+            for piece in (last[100:164], last[-64:]):
+                damage_shard(self.cluster.dir, piece)
+            self.cluster.run("scrub", "start", "--dir", self.cluster.dir)
+            self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
+        self.importer.run("status", bucket, "--wait")
+        self.assert_imported(bucket)
+        self.assertEqual(self.staged_parts(bucket), 0)
 
     def staged_parts(self, bucket: str) -> int:
         uploads = self.copy.call("GET", bucket, query={"uploads": ""}).xml().findall("Upload")

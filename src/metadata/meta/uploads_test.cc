@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "meta/client/requests.h"
 #include "meta/testing/meta_fixture.h"
 
 namespace predastore::meta {
@@ -91,6 +92,43 @@ TEST_F(MetaUploads, a_lost_part_replaces_no_object_until_it_is_sent_again) {
   EXPECT_EQ(run(service().get_some_parts("b", "k", 0, 1, soon()))->record.etag, intact.etag);
   parts[1] = send(upload, 3, 2000);
   EXPECT_TRUE(complete(upload, parts));
+}
+
+TEST_F(MetaUploads, a_restore_rejects_a_copy_with_a_lost_part) {
+  run(service().set_versioning("b", Versioning::enabled, soon())).value();
+  const auto store = [this] {
+    const UploadRecord upload = create("k");
+    return complete(upload, {send(upload, 1, 2000)}).value();
+  };
+  const ObjectRecord earlier = store();
+  const ObjectRecord current = store();
+  const UploadRecord upload = create("k");
+  const auto stage_copy = [&] {
+    PutPart command = objects_.put_part(upload, 1, 2000, context());
+    command.part.etag_md5 = earlier.parts[0].etag_md5;
+    run(service().put_part(command, soon())).value();
+    return command.part;
+  };
+  pb::RestoreKey restore;
+  restore.set_bucket("b");
+  restore.set_incarnation(upload.incarnation.value());
+  restore.set_key("k");
+  restore.set_current_position(current.position);
+  restore.set_version_id(earlier.version_id);
+  restore.set_version_position(earlier.position);
+  restore.set_upload_id(upload.upload_id);
+  const auto current_data = [this] {
+    return run(service().get_some_parts("b", "k", 0, 1, soon()))->record.parts.at(0).object_id;
+  };
+
+  const ObjectPart lost = stage_copy();
+  damage(lost, 0);
+  damage(lost, 1);
+  EXPECT_EQ(reason_of(run(service().submit(restore, soon()))), Reason::part_lost);
+  EXPECT_EQ(current_data(), current.parts[0].object_id);
+  const ObjectPart intact = stage_copy();
+  EXPECT_TRUE(run(service().submit(restore, soon())));
+  EXPECT_EQ(current_data(), intact.object_id);
 }
 
 TEST_F(MetaUploads, a_part_completes_once_repair_has_disproved_a_report) {
