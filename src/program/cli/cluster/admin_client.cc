@@ -64,14 +64,18 @@ class Questions {
     while (scope == StatusScope::cluster && views_.empty() && env_.clock.now() < alone_until) {
       ask_more(1);
       if (pending_ == 0) break;
-      (void)co_await answered_.wait_until(alone_until);
+      (void)co_await answered_.wait_until(env_.clock.now() + kFirstNodePatience);
     }
     Instant patience = kNever;
     while (!is_concluded_ || scope == StatusScope::every_node) {
       ask_more(scope == StatusScope::cluster ? kConcurrentStatusRequestsMax : known_.size());
       if (pending_ == 0) break;
-      const bool has_answer = !views_.empty();
-      if (has_answer && patience == kNever) patience = env_.clock.now() + kOthersPatience;
+      if (!views_.empty() && patience == kNever) {
+        // Waiting nodes start only after unreachable ones have timed out.
+        const bool has_waiting = std::ranges::any_of(
+            known_, [this](const node::NodeEntry& node) { return is_waiting(node); });
+        patience = env_.clock.now() + (has_waiting ? 2 * kOthersPatience : kOthersPatience);
+      }
       if (!co_await answered_.wait_until(patience)) break;
     }
     for (http::Client* client : clients_) client->close();
@@ -107,11 +111,15 @@ class Questions {
                     own->to_text(), own->serial, time_text(own->ends_ms))};
   }
 
+  bool is_waiting(const node::NodeEntry& node) const {
+    return !responded_.contains(node.id) && !asked_.contains({node.id, node.admin_address});
+  }
+
   void ask_more(std::size_t pending_max) {
     for (const node::NodeEntry& node : known_) {
       if (pending_ >= pending_max) return;
-      if (responded_.contains(node.id) || !asked_.emplace(node.id, node.admin_address).second)
-        continue;
+      if (!is_waiting(node)) continue;
+      asked_.emplace(node.id, node.admin_address);
       ++pending_;
       tasks_.spawn(ask_one(node));
     }
