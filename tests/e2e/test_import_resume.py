@@ -49,7 +49,8 @@ class Resume(ImportTest):
         bucket, last = "damaged", data(8, 128 * KIB)
         self.source.create_bucket(bucket)
         self.source.put_parts(bucket, "large", {1: data(7, 5 * MIB), 2: last})
-        with self.proxy.applying(Gate(lambda r: r.is_download and r.first_byte == 0)):
+        first_part = f"bytes=0-{5 * MIB - 1}"
+        with self.proxy.applying(Gate(lambda request: request.headers.get("range") == first_part)):
             self.importer.run("start", bucket)
             wait_for("a part is stored", lambda: self.staged_parts(bucket) == 1, TIMEOUT)
             for piece in (last[100:164], last[-64:]):

@@ -66,8 +66,8 @@ class ThreeVoters(DamageTest):
         )
 
     def test_damage_that_a_read_or_the_scrub_finds_is_repaired(self):
-        self.store("read", "cold", "last")
         before = self.replicas()
+        self.store("read", "cold", "last")
 
         file = self.flip_in_state(1, "read")
         # A lagging node forwards the read.
@@ -82,10 +82,9 @@ class ThreeVoters(DamageTest):
         self.expect_object(2, "cold")
         self.assertEqual(self.replicas(), before)
 
-        # The log may have been trimmed since the restart. A damaged last entry is a torn write.
-        for key in ("logged", "later"):
-            self.bodies[key] = os.urandom(20 * harness.KIB)
-            self.cluster.boto3(3).put_object(Bucket=BUCKET, Key=key, Body=self.bodies[key])
+        # The log may have been trimmed since the restart.
+        self.bodies["logged"] = os.urandom(20 * harness.KIB)
+        self.cluster.boto3(3).put_object(Bucket=BUCKET, Key="logged", Body=self.bodies["logged"])
         file = self.flip(3, "logged", "raft*/*.log")
         self.cluster.report("scrub start --node n3")
         harness.wait_for(
