@@ -96,16 +96,20 @@ TEST_F(MetaUploads, a_lost_part_replaces_no_object_until_it_is_sent_again) {
 
 TEST_F(MetaUploads, a_restore_rejects_a_copy_with_a_lost_part) {
   run(service().set_versioning("b", Versioning::enabled, soon())).value();
-  const auto store = [this] {
+  const auto current_record = [this] {
+    return run(service().get_some_parts("b", "k", 0, 1, soon())).value().record;
+  };
+  const auto store = [&] {
     const UploadRecord upload = create("k");
-    return complete(upload, {send(upload, 1, 2000)}).value();
+    complete(upload, {send(upload, 1, 2000)}).value();
+    return current_record();
   };
   const ObjectRecord earlier = store();
   const ObjectRecord current = store();
   const UploadRecord upload = create("k");
   const auto stage_copy = [&] {
     PutPart command = objects_.put_part(upload, 1, 2000, context());
-    command.part.etag_md5 = earlier.parts[0].etag_md5;
+    command.part.etag_md5 = earlier.parts.at(0).etag_md5;
     run(service().put_part(command, soon())).value();
     return command.part;
   };
@@ -117,18 +121,15 @@ TEST_F(MetaUploads, a_restore_rejects_a_copy_with_a_lost_part) {
   restore.set_version_id(earlier.version_id);
   restore.set_version_position(earlier.position);
   restore.set_upload_id(upload.upload_id);
-  const auto current_data = [this] {
-    return run(service().get_some_parts("b", "k", 0, 1, soon()))->record.parts.at(0).object_id;
-  };
 
   const ObjectPart lost = stage_copy();
   damage(lost, 0);
   damage(lost, 1);
   EXPECT_EQ(reason_of(run(service().submit(restore, soon()))), Reason::part_lost);
-  EXPECT_EQ(current_data(), current.parts[0].object_id);
+  EXPECT_EQ(current_record().version_id, current.version_id);
   const ObjectPart intact = stage_copy();
   EXPECT_TRUE(run(service().submit(restore, soon())));
-  EXPECT_EQ(current_data(), intact.object_id);
+  EXPECT_EQ(current_record().parts.at(0).object_id, intact.object_id);
 }
 
 TEST_F(MetaUploads, a_part_completes_once_repair_has_disproved_a_report) {
