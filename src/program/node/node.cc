@@ -252,11 +252,11 @@ Task<Result<void>> Node::open_metadata() {
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
   meta_options.read_only_reason = config().read_only_reason;
-  meta_options.others = [this, contacts = cluster::MetadataContacts{}]() mutable {
-    return parts_->registry ? contacts.select(others(), registry().voters())
-                            : std::vector<NodeId>{};
-  };
   meta_options.voters = [this] { return registry().voters(); };
+  meta_options.others = [this,
+                         contacts = cluster::MetadataContacts{meta_options.voters}]() mutable {
+    return parts_->registry ? contacts.select(others()) : std::vector<NodeId>{};
+  };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
   meta_options.agree_time = std::bind_front(&cluster::Clocks::entry_time, &parts_->clocks);
   meta_options.wait_for_time =

@@ -49,8 +49,8 @@ MemberReplica::MemberReplica(Environment env, MemberReplicaOptions options, Part
       peers_(std::move(peers)),
       remote_(
           env, std::move(ask),
-          [this, contacts = MetadataContacts{}]() mutable {
-            return contacts.select(peers_(), options_.voters());
+          [this, contacts = MetadataContacts{options_.voters}]() mutable {
+            return contacts.select(peers_());
           },
           [this] { return needs_remote(); }),
       led_at_(env.clock.now()),

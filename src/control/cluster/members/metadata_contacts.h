@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "model/ids.h"
@@ -14,9 +16,13 @@ class MetadataContacts {
  public:
   static constexpr std::size_t kNonVotersMax = 3;
 
-  // Returns the voters among `nodes`, followed by a few others in rotation, because `voters` may be
-  // outdated.
-  std::vector<NodeId> select(const std::vector<NodeId>& nodes, const std::vector<NodeId>& voters) {
+  explicit MetadataContacts(std::function<std::vector<NodeId>()> voters)
+      : voters_(std::move(voters)) {}
+
+  // Returns the voters among `nodes`, followed by a few others in rotation, because the list of
+  // voters may be outdated.
+  std::vector<NodeId> select(const std::vector<NodeId>& nodes) {
+    const std::vector<NodeId> voters = voters_();
     std::vector<NodeId> selected;
     std::vector<NodeId> others;
     for (const NodeId node : nodes)
@@ -27,6 +33,7 @@ class MetadataContacts {
   }
 
  private:
+  std::function<std::vector<NodeId>()> voters_;
   std::size_t turn_ = 0;
 };
 
