@@ -28,8 +28,8 @@ class DamageTest(harness.ClusterTest):
         client = self.cluster.boto3(number, config={"retries": {"total_max_attempts": 1}})
         self.assertEqual(client.get_object(Bucket=BUCKET, Key=key)["Body"].read(), self.bodies[key])
 
-    def flip(self, number, key, *patterns):
-        """Flips a bit of the object, and returns the end of the file's path."""
+    def find(self, number, key, *patterns, flips=False):
+        """Waits until a file has the object, and returns the end of the file's path."""
         directory = self.cluster.dir / f"n{number}/data/meta"
 
         def attempt():
@@ -37,7 +37,8 @@ class DamageTest(harness.ClusterTest):
                 try:
                     with path.open("r+b") as file:
                         if (offset := file.read().find(self.bodies[key][:64])) >= 0:
-                            os.pwrite(file.fileno(), bytes([self.bodies[key][0] ^ 1]), offset)
+                            if flips:
+                                os.pwrite(file.fileno(), bytes([self.bodies[key][0] ^ 1]), offset)
                             return str(path.relative_to(directory))
                 except FileNotFoundError:
                     continue
@@ -46,14 +47,17 @@ class DamageTest(harness.ClusterTest):
         return harness.wait_for(f"a file of n{number} has {key}", attempt)
 
     def flip_in_state(self, number, key):
-        return self.flip(number, key, "state/*.sst", "state/*.blob")
+        return self.find(number, key, "state/*.sst", "state/*.blob", flips=True)
 
 
 class ThreeVoters(DamageTest):
     cluster_options = {"nodes": 3}
 
     def replicas(self):
-        members = self.cluster.report("meta ls")["members"]
+        def has_names(report):
+            return all(each["name"] != each["node"] for each in report["members"])
+
+        members = self.cluster.wait_for_report("meta ls", has_names)["members"]
         return {each["name"]: each["replica"] for each in members if each["votes"]}
 
     def wait_for_repair(self, number, file):
@@ -66,6 +70,7 @@ class ThreeVoters(DamageTest):
         )
 
     def test_damage_that_a_read_or_the_scrub_finds_is_repaired(self):
+        self.cluster.wait_healthy()
         before = self.replicas()
         self.store("read", "cold", "last")
 
@@ -82,10 +87,13 @@ class ThreeVoters(DamageTest):
         self.expect_object(2, "cold")
         self.assertEqual(self.replicas(), before)
 
-        # The log may have been trimmed since the restart.
-        self.bodies["logged"] = os.urandom(20 * harness.KIB)
-        self.cluster.boto3(3).put_object(Bucket=BUCKET, Key="logged", Body=self.bodies["logged"])
-        file = self.flip(3, "logged", "raft*/*.log")
+        # The log may have been trimmed since the restart. The scrub reads only completed writes,
+        # and the second entry shows that the first one is complete.
+        for key in ("logged", "later"):
+            self.bodies[key] = os.urandom(20 * harness.KIB)
+            self.cluster.boto3(3).put_object(Bucket=BUCKET, Key=key, Body=self.bodies[key])
+            self.find(3, key, "raft*/*.log")
+        file = self.find(3, "logged", "raft*/*.log", flips=True)
         self.cluster.report("scrub start --node n3")
         harness.wait_for(
             "n3 votes as a new replica",
