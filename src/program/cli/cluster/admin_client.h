@@ -23,8 +23,8 @@ struct StatusAnswer {
 
 enum class StatusScope : std::uint8_t { cluster, every_node };
 
-// Queries the first reachable node, starting with that of `config`. Without a prompt, conclusive
-// response, also queries others, including those that responses name. identity.h says whose
+// Queries the first reachable node, starting with that of `config`. If its response is late or
+// inconclusive, also queries others, including those that responses name. identity.h says whose
 // certificate is shown. Runs the loop of `host`. Errors: the certificate or key cannot be read.
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config,
                                 StatusScope scope = StatusScope::cluster);
