@@ -222,8 +222,9 @@ double estimated_drive_hours(const RebuildSetup& setup, std::uint64_t drive_byte
 }
 
 TEST(RebuildRate, grows_with_the_number_of_drives_while_client_latency_stays_bounded) {
-  const RebuildSetup few{.nodes = 10, .drives = 4, .chunks = 400};
-  const RebuildSetup many{.nodes = 10, .drives = 12, .chunks = 800};
+  // A stable p99 needs about 700 reads during the rebuild.
+  const RebuildSetup few{.nodes = 10, .drives = 4, .chunks = 1200};
+  const RebuildSetup many{.nodes = 10, .drives = 12, .chunks = 2400};
   const double slow = RebuildRun{few}.rebuild_node();
   EXPECT_GE(RebuildRun{many}.rebuild_node(), 2 * slow);
 }
