@@ -61,13 +61,13 @@ class FailingDrives(DrivesThatObey):
     def drive(self, node, place):
         return next((drive for drive in self.cluster.node_status(node)["drives"] if drive["place"] == place), {})
 
-    def serve(self, seconds, number):
-        """Eight clients write and read small objects at a node. The longest time in which none of them was served, and what failed.
+    def serve(self, seconds, number, clients):
+        """The clients write and read small objects at a node. The longest time in which none of them was served, and what failed.
         (A request that is writing to the drive when it hangs waits for some seconds, until its shard is given up.)"""
         failures, served, end = collections.Counter(), [time.monotonic()], time.monotonic() + seconds
 
         def work(worker):
-            client, index = self.cluster.boto3(number), 0
+            client, index = clients[worker], 0
             while time.monotonic() < end:
                 index += 1
                 try:
@@ -77,7 +77,7 @@ class FailingDrives(DrivesThatObey):
                     served.append(time.monotonic())
                 except Exception as error:  # noqa: BLE001: whatever a client gets to see
                     failures[str(error)[:120]] += 1
-        threads = [threading.Thread(target=work, args=(worker,)) for worker in range(8)]
+        threads = [threading.Thread(target=work, args=(worker,)) for worker in range(len(clients))]
         for thread in threads:
             thread.start()
         for thread in threads:
@@ -90,12 +90,14 @@ class FailingDrives(DrivesThatObey):
         ledger, pids = Ledger(), self.cluster.pids()
         for index in range(40):
             ledger.put(self.s3, BUCKET, f"k{index}", Pattern(index, [20 * KIB, 300 * KIB, 3 * MIB][index % 3]))
+        # Creating the clients is slow, and must not count as a pause.
+        clients = {number: [self.cluster.boto3(number) for _ in range(8)] for number in (1, 2, 3)}
         self.cluster.wait_healthy()
         self.order(f"{kind} {self.cluster.dir}/n{node}/data/drives/1/")
         answers = {}
 
         def serve(number):
-            answers[number] = self.serve(40 if IS_SOAK else 4, number)
+            answers[number] = self.serve(40 if IS_SOAK else 4, number, clients[number])
         threads = [threading.Thread(target=serve, args=(number,)) for number in (1, 2, 3)]
         for thread in threads:
             thread.start()
