@@ -126,6 +126,9 @@ class Verdicts(PipelineTest):
         self.assertEqual(self.run_sample("with outcomes.timing(): assert not is_first_attempt",
                                          code=0), 2)
         self.assertIn("retried after a setup or timing failure: sample/e2e", self.output)
+        first = self.root / "build/jobs/test/sample/e2e.first/log"
+        self.assertIn("TimingFailure", first.read_text())
+        self.assertIn(str(first), self.output)
 
     def test_a_setup_failure_is_retried_only_once(self):
         self.assertEqual(self.run_sample("with outcomes.setup('get'): raise OSError", code=1), 2)

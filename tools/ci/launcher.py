@@ -68,6 +68,15 @@ class Launcher:
     def log_of(self, name: str) -> pathlib.Path:
         return self.directory / name / "log"
 
+    def first_log_of(self, name: str) -> pathlib.Path:
+        return self.log_of(f"{name}.first")
+
+    def keep_first_attempt(self, name: str) -> None:
+        """Moves the logs of a failed job aside, because its retry deletes them."""
+        kept = self.first_log_of(name).parent
+        shutil.rmtree(kept, ignore_errors=True)
+        self.log_of(name).parent.rename(kept)
+
     def run_on_terminal(self, step: Job) -> None:
         if subprocess.run(["bash", "-ec", step.command], cwd=self.root, env=self.environment,
                           check=False).returncode != 0:

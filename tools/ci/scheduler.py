@@ -36,6 +36,7 @@ class Scheduler:
             if (may_retry and self.journal.results[job.name].is_retryable
                     and job.tier != "basic" and job.name not in self.journal.inherited):
                 self.journal.retried.append(job.name)
+                self.launcher.keep_first_attempt(job.name)
                 self.run_once([job], math.inf)
 
     def run_once(self, jobs: list[Job], deadline: float) -> None:

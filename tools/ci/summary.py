@@ -28,6 +28,8 @@ def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launche
     print_not_run(checks)
     if journal.retried:
         print(f"\nretried after a setup or timing failure: {' '.join(journal.retried)}")
+    for name in journal.retried:
+        print(f"log of the first attempt: {launcher.first_log_of(name)}")
     if older := {result.commit for _, result in checks if result.seconds} - {journal.commit}:
         print(f"\nsome results are from other commits: {' '.join(sorted(older))}")
     failed = [(job, result) for job, result in steps + checks if result.status == "failed"]
