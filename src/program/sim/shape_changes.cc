@@ -357,6 +357,9 @@ Task<void> ShapeChanges::bring_back(std::size_t machine) {
     const auto done = co_await shard::hand_drive_over(env, directory, std::move(handover));
     if (!done && done.error().code != ErrorCode::NotFound)
       problem_ = "a drive cannot be handed over: " + done.error().to_string();
+    // The command moves the old node's metadata copy and quorum record aside.
+    for (const char* entry : {"copy", "committed", "record"})
+      disk.wipe(directory + "/metadata/" + entry);
   }
   co_await join(*next);
   model_.end_failure(machine, scheduler_.now());
