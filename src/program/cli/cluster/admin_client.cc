@@ -333,6 +333,9 @@ int AdminAnswer::exit_code() const {
 std::string AdminAnswer::message() const {
   using enum ErrorCode;
   std::string text = error();
+  if (status == 404 && text.starts_with("no such admin API path"))
+    return fmt::format("the server does not support this command ({}). Upgrade all nodes first",
+                       text);
   for (const ErrorCode code : {NotFound, AlreadyExists, InvalidArgument, Conflict, Unavailable,
                                Unauthorized, Unsupported, NoSpace, Internal}) {
     const std::string prefix = fmt::format("{}: ", name_of(code));

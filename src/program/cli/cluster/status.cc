@@ -71,8 +71,8 @@ std::string upgrade_line(const api::Status& all) {
   const api::Upgrade& upgrade = *all.upgrade;
   const std::uint32_t level = all.feature_level.value_or(0);
   if (!upgrade.waits_for.empty())
-    return fmt::format("upgrade  feature level {}; the next level requires an upgrade of {}\n",
-                       level, fmt::join(upgrade.waits_for, ", "));
+    return fmt::format("upgrade  feature level {}{}; the next level requires an upgrade of {}\n",
+                       level, upgrade.held ? ", held" : "", fmt::join(upgrade.waits_for, ", "));
   const std::uint32_t next = upgrade.next_level.value_or(0);
   if (next == 0) return {};
   if (upgrade.held)

@@ -117,6 +117,16 @@ TEST(StatusText, a_single_node_states_its_tolerance_once) {
               HasSubstr("readable (2+1)\nsurvives the loss of any 1 drive\nraft"));
 }
 
+TEST(StatusText, shows_a_hold_before_the_last_node_is_upgraded) {
+  const auto text = [](bool is_held) {
+    admin::api::Status status{.feature_level = 22};
+    status.upgrade = {.waits_for = {"n3"}, .held = is_held};
+    return status_text(encode_json(status));
+  };
+  EXPECT_THAT(text(true), HasSubstr("level 22, held; the next level requires an upgrade of n3"));
+  EXPECT_THAT(text(false), HasSubstr("level 22; the next level requires an upgrade of n3"));
+}
+
 TEST(StatusText, the_number_of_objects_is_unknown_without_a_quorum) {
   EXPECT_THAT(status_text(R"({"state":"unavailable","readable":false,"ring_epoch":0})"),
               HasSubstr("data     unknown"));
