@@ -93,6 +93,7 @@ class OneNode(CommandTest):
         self.assertNotIn("note:", self.output(publish + "images"))
         self.assertIn("removed images/ from", self.output(publish + "docs"))
         self.assertIn("omits the bucket's name", self.output(publish + "data/docs"))
+        self.assertIn("is one folder", self.output(publish + "images/,docs/"))
         self.assertIn("discarded", self.output("ring revert"))
 
     def test_default_origins_need_the_minio_profile(self):

@@ -166,7 +166,8 @@ const CorsOptions& add_usage_options(Command& command, auto& request) {
       .excludes("--public");
   command
       .option("--public-folder", request.public_folders,
-              "Let everyone download from this folder, instead of the earlier ones; repeatable")
+              "Let everyone download from this folder, instead of the earlier ones; repeatable. "
+              "NAME* selects all keys that start with NAME")
       .one_per_use()
       .non_empty()
       .excludes("--public")
@@ -220,8 +221,8 @@ void warn_without_redundancy(std::string_view rs, const std::string& bucket) {
              bucket);
 }
 
-void note_bucket_in_folders(const std::string& bucket,
-                            const std::optional<std::vector<std::string>>& folders) {
+void note_suspicious_folders(const std::string& bucket,
+                             const std::optional<std::vector<std::string>>& folders) {
   if (!folders) return;
   for (const std::string& folder : *folders) {
     if (folder.starts_with(bucket + "/"))
@@ -229,6 +230,9 @@ void note_bucket_in_folders(const std::string& bucket,
                  "note: this publishes s3://{}/{}. A folder omits the bucket's name and the slash "
                  "after it\n",
                  bucket, printable(folder));
+    if (folder.find(',') != std::string::npos)
+      fmt::print(stderr, "note: {} is one folder. Pass --public-folder once for each folder\n",
+                 printable(folder));
   }
 }
 
@@ -261,7 +265,7 @@ int bucket_create(const ClusterChoice& cluster, const std::string& name, const s
       return fail(kExitFailed, fmt::format("bucket {} already exists", name));
   }
   if (settings.rs) warn_without_redundancy(*settings.rs, name);
-  note_bucket_in_folders(name, settings.public_folders);
+  note_suspicious_folders(name, settings.public_folders);
   if (cluster.is_json()) return call_cluster(cluster, api::kGetBucket, {name}).print_json();
   fmt::print("created bucket {}\n", name);
   return kExitOk;
@@ -298,7 +302,7 @@ int bucket_set(const ClusterChoice& cluster, const std::string& name, api::SetBu
   }
   const auto reply = call_cluster(cluster, api::kSetBucket, {name}, request);
   note_replaced_folders(before, reply.body);
-  if (reply.exit_code == kExitOk) note_bucket_in_folders(name, request.public_folders);
+  if (reply.exit_code == kExitOk) note_suspicious_folders(name, request.public_folders);
   if (request.rs) warn_without_redundancy(reply.body.rs, name);
   if (reply.body.quota_bytes > 0 && request.quota == std::to_string(reply.body.quota_bytes))
     fmt::print(stderr,

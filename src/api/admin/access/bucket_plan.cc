@@ -260,7 +260,7 @@ Result<void> check_public_folders(const std::vector<std::string>& folders) {
         folder.find('*') < folder.size() - 1 || folder.find_first_of("?$") != std::string::npos)
       return rejected_access(fmt::format(
           "invalid public folder \"{}\". Use a form such as images/, without a leading slash. For "
-          "wildcards and names with ? or $, write a bucket policy",
+          "a * before the end, and for names with ? or $, write a bucket policy",
           folder));
   }
   return {};

@@ -271,7 +271,7 @@ void add_key_commands(Command& root) {
   AccessCommand set{keys, "set", "Replace a key's permissions"};
   set.with_key_id().with_permissions().runs(key_set);
   set.footer(
-      "The keys of a generated user, key-ID, share their permissions and change together.\n"
+      "Keys that get their permissions from a generated user, key-ID, change together.\n"
       "A key of any other user never gets more rights than that user has.");
 
   AccessCommand ls{keys, "ls", "List the keys, without secrets"};

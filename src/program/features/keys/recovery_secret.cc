@@ -23,7 +23,9 @@ constexpr cluster::Advice kUnprovenSecretAdvice{
     "If you have the secret, enter it in `predastore secret confirm`. Otherwise replace it.",
     "secret create --replace"};
 constexpr cluster::Advice kCreateSecretAdvice{
-    "recovery_secret", "Create the recovery secret, and keep it away from the nodes.",
+    "recovery_secret",
+    "Create the recovery secret unless you have one, and keep it away from the nodes. It takes "
+    "effect with `predastore secret confirm FILE`.",
     "secret create"};
 constexpr cluster::Advice kConfirmPeerSecretAdvice{
     "recovery_secret", "Save the cluster secret away from the nodes, and enter that copy.",
