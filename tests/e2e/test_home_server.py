@@ -29,7 +29,7 @@ class HomeServer(unittest.TestCase):
         key = re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", self.shell.run(create))
         self.assertEqual(len(key), 2)
         self.machines.env |= {f"AWS_{name.upper()}": value for name, value in key}
-        self.assertIn("2+1", self.shell.run(check))
+        self.assertIn("2+1", self.shell.wait(check))
 
     def expect_backup(self) -> None:
         self.shell.run("predastore health --wait 120")
