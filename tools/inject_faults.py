@@ -32,7 +32,7 @@ FAULTS = {
         "src/storage/repair/maintenance/audit.cc",
         "scan_(env.clock, options_.self,",
         "scan_(env.clock, NodeId{},", "e2e/reconcile",
-        "outcomes.Unreadable|damaged beyond repair|Error: [0-9]{1,2} != 120 : stored shards"),
+        r"outcomes.Unreadable|damaged beyond repair|Error: \d{1,2} != \d{3} : stored shards"),
     "removed_system_call": Fault(
         "src/common/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
