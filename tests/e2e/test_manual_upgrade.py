@@ -2,6 +2,7 @@
 """Follows the upgrade guide with Debian packages, on three machines with systemd and HTTPS."""
 
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
@@ -15,7 +16,7 @@ from booted_shell import BootedShell, create_network
 from test_documents import INSTALL
 
 GUIDE = "guides/upgrade.md"
-RELEASE, RELEASE_LEVEL = "130ee9f", 18
+RELEASE, RELEASE_LEVEL = "c78174e5", 22
 
 
 @unittest.skipIf(installed.why_not(), installed.why_not())
@@ -25,7 +26,11 @@ class Upgrade(unittest.TestCase):
             program = old_release.build(RELEASE)
         out = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         options = ("--build", program.parent, "--out", out, "--fast", "--native")
-        installed.run(old_release.checkout(RELEASE) / "scripts/package", *options)
+        source = old_release.checkout(RELEASE)
+        # The old script copies the licences of Boost's backports, which are not installed.
+        bundle = source / "packaging/bundle.py"
+        bundle.write_text(re.sub(r'"libboost[^"]*-dev", ', "", bundle.read_text()))
+        installed.run(source / "scripts/package", *options)
         packages = {"old": next(out.glob("*.deb")), "new": installed.make_package(out / "new")}
         harness.enter_ethernet()
         create_network(self)
@@ -45,6 +50,7 @@ class Upgrade(unittest.TestCase):
             node.run(join)
         first.wait(check)
         for node in self.nodes:
+            node.values["config check"] = "config check /etc/predastore/predastore.toml"  # 0.6.0
             node.enable_https()
         self.s3, self.ledger = first.boto3(), harness.Ledger()
         self.s3.create_bucket(Bucket="photos")
