@@ -167,7 +167,7 @@ const CorsOptions& add_usage_options(Command& command, auto& request) {
   command
       .option("--public-folder", request.public_folders,
               "Let everyone download from this folder, instead of the earlier ones; repeatable. "
-              "NAME* selects all keys that start with NAME")
+              "PREFIX* publishes all objects whose names start with PREFIX")
       .one_per_use()
       .non_empty()
       .excludes("--public")

@@ -119,8 +119,8 @@ void print_confirmation(const node::Config& config, const api::RecoverySecret& s
         fmt::join(state.pending_nodes, ", "));
   if (!is_new) return;
   fmt::print(
-      "Any earlier metadata backup still needs a keyring export or the secret of its time. Unless "
-      "backups are scheduled, run `predastore meta backup FILE`.\n");
+      "Any earlier metadata backup still needs a keyring export, or the secret that was in effect "
+      "when it was created. Unless backups are scheduled, run `predastore meta backup FILE`.\n");
   if (!state.peer_public_key.empty()) {
     if (state.peer_public_key != public_key && state.pending_nodes.empty())
       fmt::print("Next, restart each peer with this secret in PREDASTORE_CLUSTER_SECRET.\n");
