@@ -73,7 +73,7 @@ class Upgrade(unittest.TestCase):
         first.run(hold)
         self.replace(second, "new")
         self.replace(third, "new")
-        first.wait("predastore status | grep -E '^upgrade .*(held|hold)'")
+        first.wait("predastore status | grep '^upgrade .*held; all nodes support'")
         self.replace(third, "old")
         self.replace(third, "new")
         first.machine.wait_for_status(feature_level=RELEASE_LEVEL)
