@@ -333,9 +333,12 @@ int AdminAnswer::exit_code() const {
 std::string AdminAnswer::message() const {
   using enum ErrorCode;
   std::string text = error();
-  if (status == 404 && text.starts_with("no such admin API path"))
+  if (status == 404 && text.starts_with("no such admin API path")) {
+    if (text.ends_with('/') || text.find("//") != std::string::npos)
+      return fmt::format("an argument is empty ({})", text);
     return fmt::format("the server does not support this command ({}). Upgrade all nodes first",
                        text);
+  }
   for (const ErrorCode code : {NotFound, AlreadyExists, InvalidArgument, Conflict, Unavailable,
                                Unauthorized, Unsupported, NoSpace, Internal}) {
     const std::string prefix = fmt::format("{}: ", name_of(code));
