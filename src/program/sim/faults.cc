@@ -184,7 +184,16 @@ bool FaultInjector::is_tolerated(std::size_t machine, Kind kind) const {
 
 bool FaultInjector::explains_failure(std::size_t machine) const {
   if (cluster_.disk(machine).faults.failing_prefix.ends_with("/meta")) return true;
-  return wiped_.contains(machine) && (mix_.bad_sector || mix_.voter_rollback);
+  return wiped_.contains(machine) && may_hold_bad_replica(machine);
+}
+
+bool FaultInjector::may_hold_bad_replica(std::size_t machine) const {
+  return mix_.bad_sector || mix_.voter_rollback || reverted_.contains(machine);
+}
+
+void FaultInjector::note_reverted_replica(std::size_t machine) {
+  wiped_.insert(machine);
+  reverted_.insert(machine);
 }
 
 void FaultInjector::take_snapshots() {

@@ -75,6 +75,11 @@ class FaultInjector {
   bool is_grown = false;               // the cluster started with fewer than three voters
   void start();
   void note_voter_change();
+  // The machine has lost all of its drives, including that of its active metadata. It returns to
+  // the replica that it left in its data directory.
+  void note_reverted_replica(std::size_t machine);
+  // Whether the machine may hold an outdated or damaged replica that still has its id.
+  bool may_hold_bad_replica(std::size_t machine) const;
   // Whether a fault explains that the machine's replica has failed, or that its process exits.
   bool explains_failure(std::size_t machine) const;
   // No further faults; what lasts is ended, and whoever is down is started.
@@ -140,6 +145,7 @@ class FaultInjector {
   Scheduler::TimerId strike_ = 0;
   std::map<std::size_t, Impairment> impaired_;
   std::set<std::size_t> wiped_;  // and not whole yet
+  std::set<std::size_t> reverted_;
   std::uint64_t fault_count_ = 0;
 };
 

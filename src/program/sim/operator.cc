@@ -165,14 +165,21 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
   };
   PREDA_CO_CHECK(co_await until("work on a job", std::move(is_claimed), deadline));
   co_await sleep_for(clock_, std::chrono::milliseconds(scheduler_.history_hash() % 1000));
-  Attempt is_whole = [this](node::Node& at) -> Task<Result<bool>> {
+  const MetadataDrives drives{cluster_};
+  bool loses_metadata = false;  // after a failover, a drive holds the active metadata
+  Attempt is_whole = [this, machine, &drives,
+                      &loses_metadata](node::Node& at) -> Task<Result<bool>> {
     PREDA_CO_TRY(const meta::ClusterState state, co_await at.meta().cluster_state(soon()));
+    if (!cluster_.is_up(machine)) co_return false;
+    loses_metadata = drives.directory(machine) != NodeProgram::kDataDirectory;
+    if (loses_metadata && !drives.has_spare_voter(machine)) co_return false;
     co_return state.repair_pending == 0 && (faults_ == nullptr || faults_->wiped().empty());
   };
   PREDA_CO_CHECK(co_await until("a whole cluster", std::move(is_whole), deadline));
   say("the drives of n" + std::to_string(machine + 1) + " are replaced by empty ones");
   cluster_.kill(machine, Cluster::Death::process);
   cluster_.disk(machine).wipe(std::string{NodeProgram::kDataDirectory} + "/drives");
+  if (loses_metadata && faults_ != nullptr) faults_->note_reverted_replica(machine);
   cluster_.start(machine);
   if (faults_ != nullptr) faults_->start();
   co_return co_await watch_job(id, deadline);

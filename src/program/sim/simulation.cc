@@ -143,7 +143,7 @@ void Simulation::observe() {
     observe_copies(i);
     const bool is_expected =
         faults_.explains_failure(i) &&
-        (!status.is_damaged || mix_.voter_rollback || mix_.bad_sector || mix_.metadata_errors);
+        (!status.is_damaged || faults_.may_hold_bad_replica(i) || mix_.metadata_errors);
     if (!status.failure.empty() && !is_expected)
       fail("the voter of n" + std::to_string(i + 1) + " stopped: " + status.failure);
     if (status.role != raft::ReplicaRole::leader) continue;
@@ -254,7 +254,7 @@ bool Simulation::is_whole(std::size_t machine) {
   if (replicas == 0) return true;
   if (replicas > 1 || !cluster_.is_up(machine)) return false;
   // These faults keep the replica's id, so the leader's view can predate them.
-  if (mix_.voter_rollback || mix_.bad_sector) {
+  if (faults_.may_hold_bad_replica(machine)) {
     const raft::ReplicaStatus own = node(machine).replica().status();
     if (!own.failure.empty() || own.commit_index < group.last_index) return false;
   }
