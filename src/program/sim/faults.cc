@@ -392,6 +392,7 @@ void FaultInjector::look_at_wiped() {
   std::erase_if(wiped_, [this](std::size_t machine) {
     return !impaired_.contains(machine) && is_whole && is_whole(machine);
   });
+  std::erase_if(reverted_, [this](std::size_t machine) { return !wiped_.contains(machine); });
 }
 
 // What was acknowledged was synced, so this loses nothing, whatever the budget is.

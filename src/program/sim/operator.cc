@@ -172,7 +172,8 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
     PREDA_CO_TRY(const meta::ClusterState state, co_await at.meta().cluster_state(soon()));
     if (!cluster_.is_up(machine)) co_return false;
     loses_metadata = drives.directory(machine) != NodeProgram::kDataDirectory;
-    if (loses_metadata && !drives.has_spare_voter(machine)) co_return false;
+    const bool votes = node_at(cluster_.life(machine)).replica().status().is_voter;
+    if (loses_metadata && votes && !drives.has_spare_voter(machine)) co_return false;
     co_return state.repair_pending == 0 && (faults_ == nullptr || faults_->wiped().empty());
   };
   PREDA_CO_CHECK(co_await until("a whole cluster", std::move(is_whole), deadline));

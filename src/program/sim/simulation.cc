@@ -143,7 +143,7 @@ void Simulation::observe() {
     observe_copies(i);
     const bool is_expected =
         faults_.explains_failure(i) &&
-        (!status.is_damaged || faults_.may_hold_bad_replica(i) || mix_.metadata_errors);
+        (!status.is_damaged || mix_.voter_rollback || mix_.bad_sector || mix_.metadata_errors);
     if (!status.failure.empty() && !is_expected)
       fail("the voter of n" + std::to_string(i + 1) + " stopped: " + status.failure);
     if (status.role != raft::ReplicaRole::leader) continue;
