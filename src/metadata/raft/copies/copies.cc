@@ -58,7 +58,8 @@ Copies::~Copies() = default;
 std::vector<CopyName> Copies::names() const {
   std::vector<CopyName> names{own_};
   for (const auto& copy : others_) names.push_back(copy->name);
-  if (!is_wanted_) names.push_back({kOtherNodes, "other nodes"});
+  // This entry ends the need for a majority of drives, without which a failover is unsafe.
+  if (!is_wanted_ && others_.empty()) names.push_back({kOtherNodes, "other nodes"});
   return names;
 }
 

@@ -36,7 +36,9 @@ Task<void> Copies::run(Source source) {
   while (!is_halted_) {
     const bool was_wanted = std::exchange(is_wanted_, source_->is_wanted());
     if (is_wanted_ != was_wanted && is_active()) is_agreed_ = false;
-    if (is_wanted_ && is_active() && !has_left_) co_await look();
+    const Result<void> updated = co_await update_only_copy_file();
+    if (!updated) problem_ = updated.error().to_string();
+    if (updated && is_wanted_ && is_active() && !has_left_ && !is_halted_) co_await look();
     if (is_halted_) break;
     (void)co_await changed_.wait_until(env_.clock.now() + 1s);
   }
@@ -44,6 +46,29 @@ Task<void> Copies::run(Source source) {
   (void)co_await log_reads_.acquire(1, kNever);
   const SemaphoreHold no_reader{log_reads_, 1};
   source_.reset();
+}
+
+// Order of writes: the records stop naming passive copies before the file is created, and it is
+// removed before a passive copy is made.
+Task<Result<void>> Copies::update_only_copy_file() {
+  const bool is_only = !is_wanted_ && is_agreed_ && others_.empty();
+  const bool may_make_copies = is_wanted_ && is_active();
+  if (is_only_copy_ == is_only || (!is_only && !may_make_copies)) co_return Result<void>{};
+  is_only_copy_.reset();
+  const std::string path = options_.data_dir + kOnlyCopyFile;
+  PREDA_CO_TRY(const std::vector<std::string> names,
+               co_await env_.files.list(options_.data_dir + "/meta"));
+  const bool has_file = has_meta_file(names, kOnlyCopyFile);
+  if (is_only && !has_file && has_meta_file(names, kCopyIdFile)) {
+    PREDA_CO_CHECK(co_await write_file_durably(env_.files, path, Buffer{}));
+  } else if (!is_only) {
+    if (has_file) {
+      PREDA_CO_CHECK(co_await env_.files.remove(path));
+    }
+    PREDA_CO_CHECK(co_await env_.files.sync_directory(options_.data_dir + "/meta"));
+  }
+  is_only_copy_ = is_only;
+  co_return Result<void>{};
 }
 
 bool Copies::is_scrub_pending() const {

@@ -212,12 +212,21 @@ Task<Result<void>> Copies::activate() {
 }
 
 // Order of writes: the data directory gets a new id; the records name it, and no earlier copy.
+// Without records, the node continues as one that never had copies.
 Task<Result<void>> Copies::resume() {
   PREDA_CO_CHECK(co_await update_turn_.acquire(1, kNever));
   const SemaphoreHold turn{update_turn_, 1};
   PREDA_ASSERT(suspension_.has_value());
   PREDA_ASSERT(log_ == nullptr);
   PREDA_ASSERT(others_.empty());
+  if (records_->agreed().whole.empty()) {
+    // The records of a drive that returns must not take the new replica for the previous one.
+    const Result<void> removed = co_await env_.files.remove(options_.data_dir + kCopyIdFile);
+    if (!removed && removed.error().code != ErrorCode::NotFound) co_return removed;
+    PREDA_CO_CHECK(co_await env_.files.sync_directory(options_.data_dir + "/meta"));
+    suspension_.reset();
+    co_return Result<void>{};
+  }
   while (own_.id == 0) own_.id = env_.random.next_u64();
   PREDA_CO_CHECK(co_await store_copy_id(&env_.files, options_.data_dir, own_.id));
   PREDA_CO_CHECK(co_await records_->claim(false));

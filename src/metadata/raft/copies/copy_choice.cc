@@ -89,6 +89,10 @@ class Choice {
     }
     has_other_nodes_ = records_->agreed().has_other_nodes();
     PREDA_CO_CHECK(co_await survey());
+    if (has_other_nodes_ && !intact_.empty()) {
+      const Diagnosis doubt = co_await check_never_abandoned(intact_.front());
+      if (doubt.finding != Finding::none) co_return suspend_or_reject(doubt);
+    }
     PREDA_CO_TRY(const Diagnosis compared, co_await compare());
     if (compared.finding != Finding::none) co_return suspend_or_reject(compared);
     // Without an intact copy or other nodes, nothing below writes.
@@ -125,12 +129,37 @@ class Choice {
       CopyDrive& home = *search_.home;
       const auto names =
           co_await home.in_time(home.files().list(home.place() + "/meta"), kDriveTimeout);
-      if (!names || names->empty() || std::ranges::find(*names, "copy") != names->end())
-        co_return quorum.error();
+      if (!names || names->empty() || has_meta_file(*names, kCopyIdFile)) co_return quorum.error();
     }
+    const Diagnosis doubt = co_await check_never_abandoned(used_);
+    if (doubt.finding != Finding::none) co_return suspend_or_reject(doubt);
     co_await records_->detach_all();
     if (search_.is_disabled || search_.is_dry_run) records_.reset();
     co_return finish();
+  }
+
+  // Only the records tell that a failover has abandoned a copy. Its replica has promised more since
+  // then, and must not vote. A sole voter cannot be replaced, and has other rollback checks.
+  Task<Diagnosis> check_never_abandoned(std::shared_ptr<InspectedCopy> copy) {
+    if (search_.is_decided || records_->has_majority()) co_return Diagnosis{};
+    CopyDrive& drive = *copy->drive;
+    const auto names =
+        co_await drive.in_time(drive.files().list(copy->directory + "/meta"), kDriveTimeout);
+    const bool may_be_abandoned =
+        names ? has_meta_file(*names, kCopyIdFile) && !has_meta_file(*names, kOnlyCopyFile)
+              : names.error().code != ErrorCode::NotFound;
+    if (!may_be_abandoned) co_return Diagnosis{};
+    Result<void> read;
+    if (copy->log == nullptr) read = co_await inspect_copy(copy, search_.copies.locate_log);
+    if (read ? copy->is_sole_voter : !search_.has_peers) co_return Diagnosis{};
+    // The members file can be lost, but the group of this replica has other nodes.
+    if (!search_.is_dry_run) search_.has_peers = true;
+    co_return Diagnosis{
+        Finding::missing,
+        fmt::format("the metadata in {} may be outdated, because most drives of this node are new "
+                    "or not mounted, and only they record which copy is the newest. If they still "
+                    "exist, mount them and start the node again",
+                    copy->directory)};
   }
 
   void reject(const std::string& directory, const Error& error) {

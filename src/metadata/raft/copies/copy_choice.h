@@ -40,8 +40,8 @@ struct ChosenCopy {
 // empty, and what it may have of an old replica is put aside.
 //
 // The start is rejected, before any write, if too few drives can be read or the copies have
-// diverged. If no in-sync copy is intact, or all were rolled back, it is rejected too, unless the
-// node has peers: then the copies are suspended. The error says what to do.
+// diverged. If no in-sync copy is intact or known, or all were rolled back, it is rejected too,
+// unless the node has peers: then the copies are suspended. The error says what to do.
 Task<Result<ChosenCopy>> choose_copy(Environment env, CopySearch search);
 
 // What is in the data directory has everything from now on, and no copy of before: an operator has

@@ -22,6 +22,10 @@ std::string checkpoint_directory_in(const std::string& directory,
   return fmt::format("{}{}.{:016x}", directory, kCheckpointFile, manifest.id);
 }
 
+bool has_meta_file(const std::vector<std::string>& names, std::string_view path) {
+  return std::ranges::find(names, path.substr(path.rfind('/') + 1)) != names.end();
+}
+
 Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory) {
   PREDA_CO_TRY(const Buffer bytes,
                co_await read_file(*files, directory + kCheckpointFile, kManifestMaxBytes));

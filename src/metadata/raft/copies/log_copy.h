@@ -3,6 +3,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "raft/copies/copy_delay.h"
 #include "raft/copies/copy_drive.h"
@@ -18,10 +20,14 @@ namespace predastore::raft {
 //   checkpoint.<id>/      its files
 //   checkpoint.<id>.crc   their checksums
 //   meta/copy             which copy it is; the last thing that is written
+//   meta/copy.only        in the active copy, while no other copy can take over from it
 inline constexpr const char* kCopyIdFile = "/meta/copy";
+inline constexpr const char* kOnlyCopyFile = "/meta/copy.only";
 inline constexpr const char* kCheckpointFile = "/checkpoint";
 inline constexpr const char* kChecksumsSuffix = ".crc";
 std::string checkpoint_directory_in(const std::string& directory, const SnapshotManifest& manifest);
+// Whether the listing of a `meta` directory has the file at `path`, such as kCopyIdFile.
+bool has_meta_file(const std::vector<std::string>& names, std::string_view path);
 
 // The caller waits for these, and keeps `files` alive. NotFound: there is no manifest.
 Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory);

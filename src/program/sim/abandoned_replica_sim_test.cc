@@ -1,0 +1,189 @@
+// Nodes that lose their drives, and with them the record of which metadata copy is active.
+#include <gmock/gmock.h>
+
+#include "sim/metadata_drives.h"
+#include "sim/testing/object_cluster.h"
+#include "sim/testing/recover_command.h"
+
+namespace predastore::sim {
+namespace {
+
+constexpr const char* kHomeMetadata = "/data/meta";
+constexpr const char* kDrives = "/data/drives";
+
+class LostCopyRecords : public ObjectCluster {
+ protected:
+  // Two nodes vote, and both have a passive copy.
+  void boot(std::size_t machines) {
+    tunables_.rs = {1, 1};
+    tunables_.is_installed = true;
+    tunables_.drive_count = 3;
+    tunables_.flush_interval = 1s;
+    const auto make = [this](std::size_t machine, Life& life) {
+      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, 2, tunables_);
+    };
+    cluster_ =
+        std::make_unique<Cluster>(scheduler_, 52, machines, NetworkOptions{}, DiskOptions{}, make);
+    ASSERT_TRUE(start_and_serve({0, 1}));
+    ASSERT_TRUE(holds_within(
+        60s, [this] { return metadata().has_spare_copy(0) && metadata().has_spare_copy(1); }));
+  }
+  MetadataDrives metadata() { return MetadataDrives{*cluster_}; }
+  void operate(cluster::MemberVerb verb, std::size_t machine) {
+    ASSERT_TRUE(run(node(0).membership().change_by_operator(cluster_->life(0)->host.clock, meta(),
+                                                            verb, cluster_->node_of(machine))));
+    pass(3s);
+  }
+  void kill(std::initializer_list<std::size_t> machines) {
+    for (const std::size_t machine : machines) cluster_->kill(machine, Cluster::Death::power);
+  }
+  bool start_and_serve(std::initializer_list<std::size_t> machines) {
+    for (const std::size_t machine : machines) cluster_->start(machine);
+    return holds_within(15s, [this] {
+      return cluster_->is_up(gateway_) && run(meta().cluster_state(scheduler_.now() + 500ms));
+    });
+  }
+  bool has_three_voters() {
+    return holds_within(60s,
+                        [this] { return cluster_->is_up(0) && metadata().has_spare_voter(0); });
+  }
+  void grow() {
+    cluster_->start(2);
+    NodeRecord third;
+    third.node = cluster_->node_of(2);
+    third.name = "n3";
+    third.cluster_address = "n3:7700";
+    third.is_voter = false;
+    ASSERT_TRUE(run(meta().put_node(third, soon())));
+    ASSERT_TRUE(has_three_voters());
+    pass(5s);
+  }
+  // The data directory is unavailable for one start, and returns unchanged.
+  void fail_over(std::size_t machine) {
+    SimDisk& disk = cluster_->disk(machine);
+    kill({machine});
+    const auto before = disk.snapshot();
+    disk.wipe(kHomeMetadata);
+    ASSERT_TRUE(start_and_serve({machine}));
+    pass(3s);
+    ASSERT_THAT(metadata().directory(machine), ::testing::EndsWith("/metadata/copy"));
+    disk.roll_back(before, kHomeMetadata);
+  }
+  void lose_drives(std::size_t machine) {
+    for (std::size_t drive = 0; drive < tunables_.drive_count; ++drive)
+      cluster_->disk(machine).wipe(NodeProgram::drive_directory(drive));
+  }
+  std::optional<journal::RecoveryStep> recover_on(std::size_t machine) {
+    const node::Config config = node(machine).config();
+    kill({machine});
+    const auto plan =
+        RecoverCommand{scheduler_, *cluster_, machine, config}.run(false, soon() + 300s);
+    cluster_->start(machine);
+    EXPECT_TRUE(plan) << plan.error().to_string();
+    return plan ? std::optional{plan->step} : std::nullopt;
+  }
+  raft::VoterId id_of(std::size_t machine) { return node(machine).replica().group().self; }
+  bool write(const std::string& name) {
+    return run(meta().put_setting(name, "1", soon())).has_value();
+  }
+  bool has_written(const std::string& name) {
+    return run(meta().get_setting(name, soon())).value().has_value();
+  }
+  // The first two nodes commit a write and stop, and the second one loses its drives.
+  void write_and_lose_drives() {
+    kill({2});
+    ASSERT_TRUE(start_and_serve({}));
+    ASSERT_TRUE(write("acknowledged"));
+    kill({0, 1});
+    lose_drives(1);
+  }
+  void expect_write_to_survive() {
+    gateway_ = 2;
+    EXPECT_FALSE(start_and_serve({1, 2})) << "the abandoned replica has completed the quorum";
+    ASSERT_TRUE(start_and_serve({0}));
+    EXPECT_TRUE(has_written("acknowledged"));
+    EXPECT_TRUE(holds_within(60s, [this] { return node(1).replica().status().is_voter; }));
+    EXPECT_NE(id_of(1), raft::first_id_of(NodeId{2}));
+  }
+};
+
+TEST_F(LostCopyRecords, an_abandoned_replica_does_not_vote) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(fail_over(1));
+  ASSERT_NO_FATAL_FAILURE(grow());
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  expect_write_to_survive();
+}
+
+TEST_F(LostCopyRecords, an_outdated_drive_does_not_restore_the_vote_of_an_abandoned_replica) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(grow());
+  const auto without_copies = cluster_->disk(1).snapshot();
+  ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 2));
+  ASSERT_TRUE(holds_within(60s, [this] { return metadata().has_spare_copy(1); }));
+  ASSERT_NO_FATAL_FAILURE(fail_over(1));
+  ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::promote, 2));
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  cluster_->disk(1).roll_back(without_copies, NodeProgram::drive_directory(0));
+  expect_write_to_survive();
+}
+
+TEST_F(LostCopyRecords, the_replica_is_trusted_again_once_three_nodes_vote) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(grow());
+  const std::pair ids{id_of(0), id_of(1)};
+  kill({0, 1, 2});
+  for (const std::size_t machine : {0U, 1U}) lose_drives(machine);
+  ASSERT_TRUE(start_and_serve({0, 1}));
+  EXPECT_EQ(std::pair(id_of(0), id_of(1)), ids);
+}
+
+TEST_F(LostCopyRecords, a_sole_voter_continues) {
+  ASSERT_NO_FATAL_FAILURE(boot(2));
+  ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 1));
+  ASSERT_TRUE(write("acknowledged"));
+  kill({0, 1});
+  lose_drives(0);
+  ASSERT_TRUE(start_and_serve({0}));
+  EXPECT_TRUE(has_written("acknowledged"));
+}
+
+TEST_F(LostCopyRecords, a_learner_is_replaced_only_once) {
+  ASSERT_NO_FATAL_FAILURE(boot(2));
+  ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 1));
+  const raft::VoterId first = id_of(1);
+  kill({1});
+  lose_drives(1);
+  ASSERT_TRUE(start_and_serve({1}));
+  pass(10s);
+  const raft::VoterId second = id_of(1);
+  EXPECT_NE(second, first);
+  EXPECT_FALSE(node(1).replica().group().members.empty());
+  kill({1});
+  ASSERT_TRUE(start_and_serve({1}));
+  pass(3s);
+  EXPECT_EQ(id_of(1), second);
+}
+
+TEST_F(LostCopyRecords, one_of_two_voters_waits_for_its_drives_or_for_a_recovery) {
+  ASSERT_NO_FATAL_FAILURE(boot(2));
+  ASSERT_TRUE(write("acknowledged"));
+  pass(2s);
+  kill({0});
+  const auto mounted = cluster_->disk(0).snapshot();
+  lose_drives(0);
+  EXPECT_FALSE(start_and_serve({0}));
+  kill({0});
+  cluster_->disk(0).roll_back(mounted, kDrives);
+  ASSERT_TRUE(start_and_serve({0}));
+
+  kill({0});
+  lose_drives(0);
+  ASSERT_FALSE(start_and_serve({0}));
+  ASSERT_EQ(recover_on(1), journal::RecoveryStep::recover);
+  ASSERT_TRUE(start_and_serve({}));
+  EXPECT_TRUE(has_written("acknowledged"));
+}
+
+}  // namespace
+}  // namespace predastore::sim
