@@ -16,6 +16,7 @@ enum class Finding : std::uint8_t {
   rolled_back,      // it lacks entries that it had stored
   diverged,         // it has committed entries that another history lacks
   replaced,         // a recovery has replaced its Raft group
+  maybe_abandoned,  // the drives that would record a failover from it are missing
 };
 
 struct Diagnosis {

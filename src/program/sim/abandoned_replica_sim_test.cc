@@ -1,6 +1,7 @@
 // Nodes that lose their drives, and with them the record of which metadata copy is active.
 #include <gmock/gmock.h>
 
+#include "raft/copies/copy_record.h"
 #include "sim/metadata_drives.h"
 #include "sim/testing/object_cluster.h"
 #include "sim/testing/recover_command.h"
@@ -8,25 +9,30 @@
 namespace predastore::sim {
 namespace {
 
+using ::testing::HasSubstr;
+
 constexpr const char* kHomeMetadata = "/data/meta";
+constexpr const char* kHasCopies = "/data/meta/has_copies";
 constexpr const char* kDrives = "/data/drives";
 
 class LostCopyRecords : public ObjectCluster {
  protected:
-  // Two nodes vote, and both have a passive copy.
-  void boot(std::size_t machines) {
+  // The founders vote, and each has a passive copy.
+  void boot(std::size_t machines, std::size_t founders = 2) {
     tunables_.rs = {1, 1};
     tunables_.is_installed = true;
     tunables_.drive_count = 3;
     tunables_.flush_interval = 1s;
-    const auto make = [this](std::size_t machine, Life& life) {
-      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, 2, tunables_);
+    const auto make = [this, founders](std::size_t machine, Life& life) {
+      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, founders,
+                                           tunables_);
     };
     cluster_ =
         std::make_unique<Cluster>(scheduler_, 52, machines, NetworkOptions{}, DiskOptions{}, make);
-    ASSERT_TRUE(start_and_serve({0, 1}));
-    ASSERT_TRUE(holds_within(
-        60s, [this] { return metadata().has_spare_copy(0) && metadata().has_spare_copy(1); }));
+    for (std::size_t i = 0; i < founders; ++i) cluster_->start(i);
+    ASSERT_TRUE(start_and_serve({}));
+    for (std::size_t i = 0; i < founders; ++i)
+      ASSERT_TRUE(holds_within(60s, [this, i] { return metadata().has_spare_copy(i); }));
   }
   MetadataDrives metadata() { return MetadataDrives{*cluster_}; }
   void operate(cluster::MemberVerb verb, std::size_t machine) {
@@ -43,19 +49,18 @@ class LostCopyRecords : public ObjectCluster {
       return cluster_->is_up(gateway_) && run(meta().cluster_state(scheduler_.now() + 500ms));
     });
   }
-  bool has_three_voters() {
-    return holds_within(60s,
-                        [this] { return cluster_->is_up(0) && metadata().has_spare_voter(0); });
+  void join(std::size_t machine) {
+    cluster_->start(machine);
+    NodeRecord record;
+    record.node = cluster_->node_of(machine);
+    record.name = "n" + std::to_string(machine + 1);
+    record.cluster_address = record.name + ":7700";
+    record.is_voter = false;
+    ASSERT_TRUE(run(meta().put_node(record, soon())));
   }
   void grow() {
-    cluster_->start(2);
-    NodeRecord third;
-    third.node = cluster_->node_of(2);
-    third.name = "n3";
-    third.cluster_address = "n3:7700";
-    third.is_voter = false;
-    ASSERT_TRUE(run(meta().put_node(third, soon())));
-    ASSERT_TRUE(has_three_voters());
+    ASSERT_NO_FATAL_FAILURE(join(2));
+    ASSERT_TRUE(holds_within(60s, [this] { return metadata().has_spare_voter(0); }));
     pass(5s);
   }
   // The data directory is unavailable for one start, and returns unchanged.
@@ -100,6 +105,8 @@ class LostCopyRecords : public ObjectCluster {
   void expect_write_to_survive() {
     gateway_ = 2;
     EXPECT_FALSE(start_and_serve({1, 2})) << "the abandoned replica has completed the quorum";
+    ASSERT_TRUE(cluster_->is_up(1));
+    EXPECT_THAT(node(1).replica().status().failure, HasSubstr("may be outdated"));
     ASSERT_TRUE(start_and_serve({0}));
     EXPECT_TRUE(has_written("acknowledged"));
     EXPECT_TRUE(holds_within(60s, [this] { return node(1).replica().status().is_voter; }));
@@ -115,10 +122,56 @@ TEST_F(LostCopyRecords, an_abandoned_replica_does_not_vote) {
   expect_write_to_survive();
 }
 
+TEST_F(LostCopyRecords, a_replica_that_release_0_6_has_abandoned_does_not_vote) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(fail_over(1));
+  cluster_->disk(1).wipe(kHasCopies);
+  ASSERT_NO_FATAL_FAILURE(grow());
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  expect_write_to_survive();
+}
+
+// The passive copies end up to two seconds after the log has the third voter.
+TEST_F(LostCopyRecords, three_voters_do_not_excuse_a_replica_that_still_had_passive_copies) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_TRUE(metadata().depends_on_data_drives(1));
+  const auto with_copies = cluster_->disk(1).snapshot();
+  ASSERT_NO_FATAL_FAILURE(grow());
+  ASSERT_FALSE(metadata().depends_on_data_drives(1));
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  cluster_->disk(1).roll_back(with_copies, kHasCopies);
+  expect_write_to_survive();
+}
+
+TEST_F(LostCopyRecords, a_replica_that_was_abandoned_by_a_single_node_does_not_lead) {
+  ASSERT_NO_FATAL_FAILURE(boot(3, 1));
+  ASSERT_NO_FATAL_FAILURE(fail_over(0));
+  ASSERT_NO_FATAL_FAILURE(join(1));
+  ASSERT_NO_FATAL_FAILURE(grow());
+  ASSERT_TRUE(write("acknowledged"));
+  kill({0, 1, 2});
+  lose_drives(0);
+  EXPECT_FALSE(start_and_serve({0}));
+  ASSERT_TRUE(start_and_serve({1, 2}));
+  EXPECT_TRUE(has_written("acknowledged"));
+}
+
 TEST_F(LostCopyRecords, an_outdated_drive_does_not_restore_the_vote_of_an_abandoned_replica) {
   ASSERT_NO_FATAL_FAILURE(boot(3));
   ASSERT_NO_FATAL_FAILURE(grow());
+  // A start with one drive makes that drive the only witness.
+  kill({1});
+  for (const std::size_t drive : {1U, 2U})
+    cluster_->disk(1).wipe(NodeProgram::drive_directory(drive));
+  const auto is_only_witness = [this] {
+    const std::string bytes = cluster_->disk(1).contents_of("/data/drives/0/metadata/record");
+    return raft::decode_copy_record(as_bytes(bytes)).value().agreed.witnesses.size() == 1;
+  };
+  cluster_->start(1);
+  ASSERT_TRUE(scheduler_.run(is_only_witness, soon()));
+  pass(1ms);
   const auto without_copies = cluster_->disk(1).snapshot();
+  pass(10s);
   ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 2));
   ASSERT_TRUE(holds_within(60s, [this] { return metadata().has_spare_copy(1); }));
   ASSERT_NO_FATAL_FAILURE(fail_over(1));
@@ -128,7 +181,7 @@ TEST_F(LostCopyRecords, an_outdated_drive_does_not_restore_the_vote_of_an_abando
   expect_write_to_survive();
 }
 
-TEST_F(LostCopyRecords, the_replica_is_trusted_again_once_three_nodes_vote) {
+TEST_F(LostCopyRecords, a_grown_cluster_starts_without_its_drives) {
   ASSERT_NO_FATAL_FAILURE(boot(3));
   ASSERT_NO_FATAL_FAILURE(grow());
   const std::pair ids{id_of(0), id_of(1)};
@@ -148,21 +201,29 @@ TEST_F(LostCopyRecords, a_sole_voter_continues) {
   EXPECT_TRUE(has_written("acknowledged"));
 }
 
-TEST_F(LostCopyRecords, a_learner_is_replaced_only_once) {
+TEST_F(LostCopyRecords, a_learner_is_replaced_once_and_survives_the_return_of_its_drives) {
   ASSERT_NO_FATAL_FAILURE(boot(2));
   ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 1));
+  const auto restart = [this] {
+    ASSERT_TRUE(start_and_serve({1}));
+    ASSERT_TRUE(write("acknowledged"));
+    pass(10s);
+    EXPECT_GE(node(1).state().applied_index() + 5, node(0).state().applied_index());
+    EXPECT_EQ(node(0).replica().group().members.size(), 2U);
+  };
   const raft::VoterId first = id_of(1);
   kill({1});
+  const auto mounted = cluster_->disk(1).snapshot();
   lose_drives(1);
-  ASSERT_TRUE(start_and_serve({1}));
-  pass(10s);
+  ASSERT_NO_FATAL_FAILURE(restart());
   const raft::VoterId second = id_of(1);
   EXPECT_NE(second, first);
-  EXPECT_FALSE(node(1).replica().group().members.empty());
   kill({1});
-  ASSERT_TRUE(start_and_serve({1}));
-  pass(3s);
+  ASSERT_NO_FATAL_FAILURE(restart());
   EXPECT_EQ(id_of(1), second);
+  kill({1});
+  cluster_->disk(1).roll_back(mounted, kDrives);
+  restart();
 }
 
 TEST_F(LostCopyRecords, one_of_two_voters_waits_for_its_drives_or_for_a_recovery) {

@@ -38,6 +38,12 @@ bool MetadataDrives::has_spare_voter(std::size_t machine) const {
   return voters.size() >= 3;
 }
 
+bool MetadataDrives::depends_on_data_drives(std::size_t machine) const {
+  const std::string active = directory(machine);
+  return active != NodeProgram::kDataDirectory ||
+         std::ranges::count(cluster_.disk(machine).file_paths(), active + raft::kHasCopiesFile) > 0;
+}
+
 bool MetadataDrives::has_standalone_record(std::size_t machine) const {
   const SimDisk& disk = cluster_.disk(machine);
   const auto is_standalone = [&disk](const node::DriveEntry& drive) {

@@ -19,6 +19,8 @@ class MetadataDrives {
   bool has_spare_copy(std::size_t machine) const;
   // Three or more nodes vote, and all of them are up and have the same Raft configuration.
   bool has_spare_voter(std::size_t machine) const;
+  // The node cannot use its replica without its data drives.
+  bool depends_on_data_drives(std::size_t machine) const;
   // A drive still records that only this node has the metadata.
   bool has_standalone_record(std::size_t machine) const;
 

@@ -166,12 +166,12 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
   PREDA_CO_CHECK(co_await until("work on a job", std::move(is_claimed), deadline));
   co_await sleep_for(clock_, std::chrono::milliseconds(scheduler_.history_hash() % 1000));
   const MetadataDrives drives{cluster_};
-  bool loses_metadata = false;  // after a failover, a drive holds the active metadata
+  bool loses_metadata = false;
   Attempt is_whole = [this, machine, &drives,
                       &loses_metadata](node::Node& at) -> Task<Result<bool>> {
     PREDA_CO_TRY(const meta::ClusterState state, co_await at.meta().cluster_state(soon()));
     if (!cluster_.is_up(machine)) co_return false;
-    loses_metadata = drives.directory(machine) != NodeProgram::kDataDirectory;
+    loses_metadata = drives.depends_on_data_drives(machine);
     const bool votes = node_at(cluster_.life(machine)).replica().status().is_voter;
     if (loses_metadata && votes && !drives.has_spare_voter(machine)) co_return false;
     co_return state.repair_pending == 0 && (faults_ == nullptr || faults_->wiped().empty());

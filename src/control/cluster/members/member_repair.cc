@@ -28,6 +28,7 @@ const char* event_of_finding(raft::Finding finding) {
   switch (finding) {
     case raft::Finding::damaged_state:
     case raft::Finding::damaged_replica: return "found the local metadata replica damaged";
+    case raft::Finding::maybe_abandoned:
     case raft::Finding::missing: return "found no usable metadata copy";
     default: return "rejected an outdated metadata replica";
   }

@@ -58,7 +58,7 @@ Copies::~Copies() = default;
 std::vector<CopyName> Copies::names() const {
   std::vector<CopyName> names{own_};
   for (const auto& copy : others_) names.push_back(copy->name);
-  // This entry ends the need for a majority of drives, without which a failover is unsafe.
+  // This entry lifts the drive quorum, so it must not accompany a passive copy.
   if (!is_wanted_ && others_.empty()) names.push_back({kOtherNodes, "other nodes"});
   return names;
 }

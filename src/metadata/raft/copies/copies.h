@@ -174,7 +174,7 @@ class Copies {
   Task<void> store_mark();
 
   // copies_upkeep.cc
-  Task<Result<void>> update_only_copy_file();
+  Task<Result<void>> update_has_copies_file();
   Task<void> look();
   Task<void> maintain(std::shared_ptr<LogCopy> copy);
   Task<Result<bool>> scrub(std::shared_ptr<LogCopy> copy);
@@ -222,7 +222,7 @@ class Copies {
   bool has_verified_in_round_ = false;
   std::uint64_t scrub_findings_ = 0;
   bool is_own_readable_ = true;
-  std::optional<bool> is_only_copy_;  // as kOnlyCopyFile says; empty if unknown
+  std::optional<bool> has_copies_file_;  // whether kHasCopiesFile exists, if known
   std::atomic<bool> has_standby_;
   std::uint64_t replica_ = 0;  // see load_replica_digest()
   std::function<CopyPlan()> planner_;

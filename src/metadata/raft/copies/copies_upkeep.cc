@@ -36,9 +36,9 @@ Task<void> Copies::run(Source source) {
   while (!is_halted_) {
     const bool was_wanted = std::exchange(is_wanted_, source_->is_wanted());
     if (is_wanted_ != was_wanted && is_active()) is_agreed_ = false;
-    const Result<void> updated = co_await update_only_copy_file();
+    const Result<void> updated = co_await update_has_copies_file();
     if (!updated) problem_ = updated.error().to_string();
-    if (updated && is_wanted_ && is_active() && !has_left_ && !is_halted_) co_await look();
+    if (is_wanted_ && is_active() && !has_left_ && !is_halted_) co_await look();
     if (is_halted_) break;
     (void)co_await changed_.wait_until(env_.clock.now() + 1s);
   }
@@ -48,26 +48,26 @@ Task<void> Copies::run(Source source) {
   source_.reset();
 }
 
-// Order of writes: the records stop naming passive copies before the file is created, and it is
-// removed before a passive copy is made.
-Task<Result<void>> Copies::update_only_copy_file() {
-  const bool is_only = !is_wanted_ && is_agreed_ && others_.empty();
-  const bool may_make_copies = is_wanted_ && is_active();
-  if (is_only_copy_ == is_only || (!is_only && !may_make_copies)) co_return Result<void>{};
-  is_only_copy_.reset();
-  const std::string path = options_.data_dir + kOnlyCopyFile;
-  PREDA_CO_TRY(const std::vector<std::string> names,
-               co_await env_.files.list(options_.data_dir + "/meta"));
-  const bool has_file = has_meta_file(names, kOnlyCopyFile);
-  if (is_only && !has_file && has_meta_file(names, kCopyIdFile)) {
+// Order of writes: the file is created before a passive copy, and removed after the records have
+// stopped naming any.
+Task<Result<void>> Copies::update_has_copies_file() {
+  const bool is_needed = !others_.empty() || (is_wanted_ && is_active());
+  const bool is_obsolete = !is_needed && !is_wanted_ && is_agreed_ && !has_left_;
+  if (has_copies_file_ == is_needed || (!is_needed && !is_obsolete)) co_return Result<void>{};
+  has_copies_file_.reset();
+  const std::string directory = options_.data_dir + "/meta";
+  const std::string path = options_.data_dir + kHasCopiesFile;
+  PREDA_CO_TRY(const std::vector<std::string> names, co_await env_.files.list(directory));
+  const bool exists = has_meta_file(names, kHasCopiesFile);
+  if (is_needed && !exists) {
     PREDA_CO_CHECK(co_await write_file_durably(env_.files, path, Buffer{}));
-  } else if (!is_only) {
-    if (has_file) {
+  } else if (is_needed || exists) {
+    if (is_obsolete) {
       PREDA_CO_CHECK(co_await env_.files.remove(path));
     }
-    PREDA_CO_CHECK(co_await env_.files.sync_directory(options_.data_dir + "/meta"));
+    PREDA_CO_CHECK(co_await env_.files.sync_directory(directory));
   }
-  is_only_copy_ = is_only;
+  has_copies_file_ = is_needed;
   co_return Result<void>{};
 }
 
@@ -85,7 +85,7 @@ Task<void> Copies::look() {
   const auto staying = static_cast<std::size_t>(std::ranges::count_if(
       others_, [this](const auto& copy) { return is_eligible(*copy->drive); }));
   // A dropped copy is overwritten only after the records have stopped naming it.
-  if (is_halted_ || !is_agreed_ || staying + 1 >= plan_.wanted ||
+  if (is_halted_ || !is_agreed_ || has_copies_file_ != true || staying + 1 >= plan_.wanted ||
       source_->state.applied_index() == 0)
     co_return;
   const auto drive = free_drive();

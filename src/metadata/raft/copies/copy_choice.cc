@@ -73,6 +73,13 @@ Task<Result<void>> roll_forward(std::shared_ptr<InspectedCopy> behind,
   co_return co_await catch_up(copy, newest->log.get(), kDriveTimeout);
 }
 
+// Releases before 0.7.0 write no kHasCopiesFile, so the number of voters counts too. Nothing can
+// replace a sole voter; if its group has grown, the members file reveals that.
+bool may_be_abandoned(const InspectedCopy& copy, bool has_copies_file) {
+  if (copy.voter_count == 0 || (copy.voter_count == 1 && copy.is_voter)) return false;
+  return has_copies_file || copy.voter_count < kVotersWithoutCopies;
+}
+
 class Choice {
  public:
   Choice(Environment env, CopySearch search)
@@ -90,7 +97,7 @@ class Choice {
     has_other_nodes_ = records_->agreed().has_other_nodes();
     PREDA_CO_CHECK(co_await survey());
     if (has_other_nodes_ && !intact_.empty()) {
-      const Diagnosis doubt = co_await check_never_abandoned(intact_.front());
+      PREDA_CO_TRY(const Diagnosis doubt, co_await check_never_abandoned(intact_.front()));
       if (doubt.finding != Finding::none) co_return suspend_or_reject(doubt);
     }
     PREDA_CO_TRY(const Diagnosis compared, co_await compare());
@@ -131,34 +138,36 @@ class Choice {
           co_await home.in_time(home.files().list(home.place() + "/meta"), kDriveTimeout);
       if (!names || names->empty() || has_meta_file(*names, kCopyIdFile)) co_return quorum.error();
     }
-    const Diagnosis doubt = co_await check_never_abandoned(used_);
+    PREDA_CO_TRY(const Diagnosis doubt, co_await check_never_abandoned(used_));
     if (doubt.finding != Finding::none) co_return suspend_or_reject(doubt);
     co_await records_->detach_all();
     if (search_.is_disabled || search_.is_dry_run) records_.reset();
     co_return finish();
   }
 
-  // Only the records tell that a failover has abandoned a copy. Its replica has promised more since
-  // then, and must not vote. A sole voter cannot be replaced, and has other rollback checks.
-  Task<Diagnosis> check_never_abandoned(std::shared_ptr<InspectedCopy> copy) {
-    if (search_.is_decided || records_->has_majority()) co_return Diagnosis{};
+  // For a start without a drive quorum. A drive that lacks its record may have recorded a failover
+  // from `copy`. The replica has then continued elsewhere, and must not vote from here.
+  Task<Result<Diagnosis>> check_never_abandoned(std::shared_ptr<InspectedCopy> copy) {
+    const auto has_record = [](const auto& slot) { return slot.contents.record.has_value(); };
+    if (search_.is_decided || std::ranges::all_of(records_->slots(), has_record))
+      co_return Diagnosis{};
     CopyDrive& drive = *copy->drive;
     const auto names =
         co_await drive.in_time(drive.files().list(copy->directory + "/meta"), kDriveTimeout);
-    const bool may_be_abandoned =
-        names ? has_meta_file(*names, kCopyIdFile) && !has_meta_file(*names, kOnlyCopyFile)
-              : names.error().code != ErrorCode::NotFound;
-    if (!may_be_abandoned) co_return Diagnosis{};
+    if (!names && names.error().code != ErrorCode::NotFound) co_return names.error();
+    if (!names || !has_meta_file(*names, kCopyIdFile)) co_return Diagnosis{};
     Result<void> read;
     if (copy->log == nullptr) read = co_await inspect_copy(copy, search_.copies.locate_log);
-    if (read ? copy->is_sole_voter : !search_.has_peers) co_return Diagnosis{};
+    if (!read && read.error().code == ErrorCode::Unsupported) co_return read.error();
+    if (read ? !may_be_abandoned(*copy, has_meta_file(*names, kHasCopiesFile)) : !search_.has_peers)
+      co_return Diagnosis{};
     // The members file can be lost, but the group of this replica has other nodes.
     if (!search_.is_dry_run) search_.has_peers = true;
     co_return Diagnosis{
-        Finding::missing,
-        fmt::format("the metadata in {} may be outdated, because most drives of this node are new "
-                    "or not mounted, and only they record which copy is the newest. If they still "
-                    "exist, mount them and start the node again",
+        Finding::maybe_abandoned,
+        fmt::format("the metadata in {} may be outdated, because the drives that record the newest "
+                    "copy are empty or not mounted. If they still exist, mount them and restart "
+                    "the node",
                     copy->directory)};
   }
 
@@ -179,10 +188,10 @@ class Choice {
   // The records learn of a third voter only after its promotion, so they cannot rule out a quorum.
   Result<ChosenCopy> suspend_or_reject(const Diagnosis& found) {
     const Sources sources{.quorum = search_.has_peers ? Quorum::unconfirmed : Quorum::impossible};
+    const bool needs_drives =
+        found.finding == Finding::missing || found.finding == Finding::maybe_abandoned;
     if (react(found.finding, sources) != Reaction::wait_for_peers)
-      return make_error(
-          found.finding == Finding::missing ? ErrorCode::Unavailable : ErrorCode::Conflict,
-          found.reason);
+      return make_error(needs_drives ? ErrorCode::Unavailable : ErrorCode::Conflict, found.reason);
     PREDA_ASSERT(records_->run() == 0);
     PREDA_ASSERT(standbys_.empty());
     use_home();

@@ -65,12 +65,6 @@ class ReadOnlyFiles final : public FileSystem {
 
 constexpr std::size_t kInspectPieceBytes = 1u << 20;
 
-// A founder's log has no configuration until the members change.
-bool is_sole_voter(const std::optional<ReplicaIdentity>& identity, const Configuration& last) {
-  if (last.members.empty()) return !identity || identity->first.size() == 1;
-  return identity && last.voter_count() == 1 && last.is_voter(identity->id);
-}
-
 Task<Result<void>> load_copy(std::shared_ptr<InspectedCopy> copy, LogLocator locate_log) {
   copy->view = std::make_unique<ReadOnlyFiles>(copy->drive->files());
   FileSystem& view = *copy->view;
@@ -85,7 +79,12 @@ Task<Result<void>> load_copy(std::shared_ptr<InspectedCopy> copy, LogLocator loc
   PREDA_CO_TRY(const auto vote, co_await VoteFile::open(view, options.directory));
   copy->vote = vote->state();
   PREDA_CO_TRY(copy->log, co_await EntryLog::open(view, options));
-  copy->is_sole_voter = is_sole_voter(identity, copy->log->configurations().back().configuration);
+  if (identity) {
+    // A founder's log has no configuration until the members change.
+    const Configuration last = copy->log->configurations().back().configuration;
+    copy->voter_count = last.members.empty() ? identity->first.size() : last.voter_count();
+    copy->is_voter = last.members.empty() ? !identity->first.empty() : last.is_voter(identity->id);
+  }
   const TermLog& terms = copy->log->terms();
   if (terms.last_term() > copy->vote.term)
     co_return make_error(ErrorCode::Corruption,

@@ -179,21 +179,16 @@ bool CopyRecords::needs_quorum() const {
   return !has_shrunk && !agreed_.has_other_nodes();
 }
 
-bool CopyRecords::has_majority() const {
-  const auto has_record = [](const Slot& slot) { return slot.contents.record.has_value(); };
-  if (agreed_.whole.empty())
-    return 2 * std::ranges::count_if(slots_, has_record) > std::ssize(slots_);
-  const auto is_found = [this](const CopyName& name) { return slot_of(name) != nullptr; };
-  return 2 * std::ranges::count_if(agreed_.witnesses, is_found) > std::ssize(agreed_.witnesses);
-}
-
 Result<void> CopyRecords::check_quorum() const {
   // Where nothing is agreed most of the drives have to answer: the others may know of something.
-  const bool is_met =
-      agreed_.whole.empty()
-          ? 2 * std::ranges::count_if(slots_, &Slot::is_readable) > std::ssize(slots_)
-          : has_majority();
-  if (is_met || !needs_quorum()) return {};
+  auto found = std::ranges::count_if(slots_, &Slot::is_readable);
+  std::size_t total = slots_.size();
+  if (!agreed_.whole.empty()) {
+    found = std::ranges::count_if(
+        agreed_.witnesses, [this](const CopyName& name) { return slot_of(name) != nullptr; });
+    total = agreed_.witnesses.size();
+  }
+  if (2 * static_cast<std::size_t>(found) > total || !needs_quorum()) return {};
   return too_few("cannot start the node");
 }
 

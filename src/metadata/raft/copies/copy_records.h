@@ -45,8 +45,6 @@ class CopyRecords {
   std::uint64_t run() const { return run_; }  // 0 before claim()
   const std::vector<Slot>& slots() const { return slots_; }
   std::shared_ptr<CopyDrive> drive_at(const std::string& place) const;
-  // Whether a majority of the witnesses, or of the drives if nothing is agreed, has a record.
-  bool has_majority() const;
   // Unavailable: load() read too few drives to know the latest agreement.
   Result<void> check_quorum() const;
   // Before what was agreed is relied on, and before agree(). Unavailable: too few drives can be

@@ -20,9 +20,9 @@ namespace predastore::raft {
 //   checkpoint.<id>/      its files
 //   checkpoint.<id>.crc   their checksums
 //   meta/copy             which copy it is; the last thing that is written
-//   meta/copy.only        in the active copy, while no other copy can take over from it
+//   meta/has_copies       in the active copy, while a passive one can take over
 inline constexpr const char* kCopyIdFile = "/meta/copy";
-inline constexpr const char* kOnlyCopyFile = "/meta/copy.only";
+inline constexpr const char* kHasCopiesFile = "/meta/has_copies";
 inline constexpr const char* kCheckpointFile = "/checkpoint";
 inline constexpr const char* kChecksumsSuffix = ".crc";
 std::string checkpoint_directory_in(const std::string& directory, const SnapshotManifest& manifest);
