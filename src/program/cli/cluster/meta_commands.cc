@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "admin/api/metadata.h"
 #include "cli/cluster/cluster_command.h"
@@ -47,13 +48,15 @@ int add_member(const ClusterChoice& cluster, const std::string& name, bool is_le
       added.exit_code != 0 &&
       std::ranges::any_of(call_cluster(cluster, api::kListMembers).body.members, is_meant);
   if ((added.exit_code != 0 && !is_there) || is_learner) return added.print(cluster, print_members);
-  fmt::print(stderr, "{} is a learner and becomes a voter when it has caught up\n", name);
+  bool has_announced_wait = false;
   for (;;) {
     const auto listed = call_cluster(cluster, api::kListMembers);
     if (listed.exit_code != 0 && listed.exit_code != kExitUnreachable) return listed.exit_code;
     for (const api::Member& member : listed.body.members) {
       if (!is_meant(member)) continue;
       if (member.votes) return listed.print(cluster, print_members);
+      if (!std::exchange(has_announced_wait, true))
+        fmt::print(stderr, "{} is a learner and becomes a voter when it has caught up\n", name);
       if (member.heard && lag_of(member, listed.body) <= 64) {
         const auto promoted = call_cluster(cluster, api::kChangeMember, {name, "promote"});
         if (promoted.exit_code == 0) return promoted.print(cluster, print_members);
