@@ -141,10 +141,11 @@ Task<void> Voter::run() {
 // Where three or more vote the metadata survives this node, and copies here would only cost. An
 // empty replica has no configuration, and nothing to copy.
 Task<void> Voter::keep_copies() {
+  constexpr std::size_t kVotersEnough = 3;
   Copies::Source source{state_machine_, [this](StatePoint point) { return describe(point); },
                         [this] {
                           const std::size_t voters = core_.configuration().voter_count();
-                          return voters > 0 && voters < kVotersWithoutCopies;
+                          return voters > 0 && voters < kVotersEnough;
                         },
                         [this] {
                           trim_at_ = env_.clock.now();

@@ -87,6 +87,11 @@ class LostCopyRecords : public ObjectCluster {
     EXPECT_TRUE(plan) << plan.error().to_string();
     return plan ? std::optional{plan->step} : std::nullopt;
   }
+  raft::CopyAgreement agreement_on(std::size_t machine, std::size_t drive) {
+    const std::string path = NodeProgram::drive_directory(drive) + "/metadata/record";
+    const std::string bytes = cluster_->disk(machine).contents_of(path);
+    return raft::decode_copy_record(as_bytes(bytes)).value().agreed;
+  }
   raft::VoterId id_of(std::size_t machine) { return node(machine).replica().group().self; }
   bool write(const std::string& name) {
     return run(meta().put_setting(name, "1", soon())).has_value();
@@ -125,22 +130,36 @@ TEST_F(LostCopyRecords, an_abandoned_replica_does_not_vote) {
 TEST_F(LostCopyRecords, a_replica_that_release_0_6_has_abandoned_does_not_vote) {
   ASSERT_NO_FATAL_FAILURE(boot(3));
   ASSERT_NO_FATAL_FAILURE(fail_over(1));
-  cluster_->disk(1).wipe(kHasCopies);
   ASSERT_NO_FATAL_FAILURE(grow());
+  kill({1});
+  cluster_->disk(1).wipe(kHasCopies);
+  ASSERT_TRUE(start_and_serve({1}));
+  pass(3s);
   ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
   expect_write_to_survive();
 }
 
-// The passive copies end up to two seconds after the log has the third voter.
-TEST_F(LostCopyRecords, three_voters_do_not_excuse_a_replica_that_still_had_passive_copies) {
+TEST_F(LostCopyRecords, the_directory_is_marked_whenever_a_record_names_a_passive_copy) {
   ASSERT_NO_FATAL_FAILURE(boot(3));
-  ASSERT_TRUE(metadata().depends_on_data_drives(1));
-  const auto with_copies = cluster_->disk(1).snapshot();
-  ASSERT_NO_FATAL_FAILURE(grow());
-  ASSERT_FALSE(metadata().depends_on_data_drives(1));
-  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
-  cluster_->disk(1).roll_back(with_copies, kHasCopies);
-  expect_write_to_survive();
+  ASSERT_NO_FATAL_FAILURE(join(2));
+  const auto follow = [this](bool until_passive_copy) {
+    const auto is_reached = [&] {
+      const raft::CopyAgreement agreed = agreement_on(0, 1);
+      const bool has_passive_copy = agreed.whole.size() > (agreed.has_other_nodes() ? 2U : 1U);
+      if (has_passive_copy) {
+        EXPECT_TRUE(metadata().depends_on_data_drives(0));
+        EXPECT_FALSE(agreed.has_other_nodes());
+      }
+      return HasFailure() || has_passive_copy == until_passive_copy;
+    };
+    return scheduler_.run(is_reached, soon());
+  };
+  ASSERT_TRUE(follow(false));
+  pass(5s);
+  EXPECT_FALSE(metadata().depends_on_data_drives(0));
+  ASSERT_TRUE(run(node(0).membership().change_by_operator(cluster_->life(0)->host.clock, meta(),
+                                                          cluster::MemberVerb::demote, NodeId{3})));
+  EXPECT_TRUE(follow(true));
 }
 
 TEST_F(LostCopyRecords, a_replica_that_was_abandoned_by_a_single_node_does_not_lead) {
@@ -152,6 +171,7 @@ TEST_F(LostCopyRecords, a_replica_that_was_abandoned_by_a_single_node_does_not_l
   kill({0, 1, 2});
   lose_drives(0);
   EXPECT_FALSE(start_and_serve({0}));
+  EXPECT_THAT(node(0).replica().status().failure, HasSubstr("may be outdated"));
   ASSERT_TRUE(start_and_serve({1, 2}));
   EXPECT_TRUE(has_written("acknowledged"));
 }
@@ -163,10 +183,7 @@ TEST_F(LostCopyRecords, an_outdated_drive_does_not_restore_the_vote_of_an_abando
   kill({1});
   for (const std::size_t drive : {1U, 2U})
     cluster_->disk(1).wipe(NodeProgram::drive_directory(drive));
-  const auto is_only_witness = [this] {
-    const std::string bytes = cluster_->disk(1).contents_of("/data/drives/0/metadata/record");
-    return raft::decode_copy_record(as_bytes(bytes)).value().agreed.witnesses.size() == 1;
-  };
+  const auto is_only_witness = [this] { return agreement_on(1, 0).witnesses.size() == 1; };
   cluster_->start(1);
   ASSERT_TRUE(scheduler_.run(is_only_witness, soon()));
   pass(1ms);
@@ -191,12 +208,19 @@ TEST_F(LostCopyRecords, a_grown_cluster_starts_without_its_drives) {
   EXPECT_EQ(std::pair(id_of(0), id_of(1)), ids);
 }
 
-TEST_F(LostCopyRecords, a_sole_voter_continues) {
-  ASSERT_NO_FATAL_FAILURE(boot(2));
-  ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 1));
+TEST_F(LostCopyRecords, a_single_node_needs_its_drives_or_a_recovery) {
+  ASSERT_NO_FATAL_FAILURE(boot(1, 1));
   ASSERT_TRUE(write("acknowledged"));
-  kill({0, 1});
+  const node::Config config = node(0).config();
+  const auto can_start = [&] {
+    return RecoverCommand{scheduler_, *cluster_, 0, config}.finds_metadata(soon());
+  };
+  kill({0});
   lose_drives(0);
+  EXPECT_FALSE(can_start());
+  const auto plan = RecoverCommand{scheduler_, *cluster_, 0, config}.run(false, soon() + 300s);
+  ASSERT_TRUE(plan) << plan.error().to_string();
+  ASSERT_TRUE(can_start());
   ASSERT_TRUE(start_and_serve({0}));
   EXPECT_TRUE(has_written("acknowledged"));
 }
@@ -204,9 +228,10 @@ TEST_F(LostCopyRecords, a_sole_voter_continues) {
 TEST_F(LostCopyRecords, a_learner_is_replaced_once_and_survives_the_return_of_its_drives) {
   ASSERT_NO_FATAL_FAILURE(boot(2));
   ASSERT_NO_FATAL_FAILURE(operate(cluster::MemberVerb::demote, 1));
-  const auto restart = [this] {
+  int buckets = 0;
+  const auto restart = [&] {
     ASSERT_TRUE(start_and_serve({1}));
-    ASSERT_TRUE(write("acknowledged"));
+    create_bucket("bucket" + std::to_string(++buckets), tunables_.rs);
     pass(10s);
     EXPECT_GE(node(1).state().applied_index() + 5, node(0).state().applied_index());
     EXPECT_EQ(node(0).replica().group().members.size(), 2U);

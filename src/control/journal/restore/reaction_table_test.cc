@@ -18,8 +18,9 @@ using raft::Quorum;
 using raft::Reaction;
 
 constexpr std::array kAllFindings{
-    Finding::none,        Finding::damaged_state, Finding::damaged_replica, Finding::missing,
-    Finding::rolled_back, Finding::diverged,      Finding::replaced};
+    Finding::none,     Finding::damaged_state,  Finding::damaged_replica,
+    Finding::missing,  Finding::rolled_back,    Finding::diverged,
+    Finding::replaced, Finding::maybe_abandoned};
 constexpr std::uint64_t kTableJournalEnd = 20;
 constexpr std::array<std::uint64_t, 3> kTableIndexes{15, kTableJournalEnd, 25};
 
@@ -107,7 +108,8 @@ class ReactionTable : public CatalogFixture {
       if (finding == Finding::replaced) node.replaced_groups.push_back(--replica.group);
     }
     if (row[0].finding == Finding::damaged_replica) sources.local_damage = "bad vote";
-    if (row[0].finding == Finding::missing || row[0].finding == Finding::rolled_back)
+    if (row[0].finding == Finding::missing || row[0].finding == Finding::rolled_back ||
+        row[0].finding == Finding::maybe_abandoned)
       sources.start_obstacle = "no usable copy";
     return sources;
   }

@@ -51,22 +51,12 @@ Task<void> Copies::run(Source source) {
 // Order of writes: the file is created before a passive copy, and removed after the records have
 // stopped naming any.
 Task<Result<void>> Copies::update_has_copies_file() {
-  const bool is_needed = !others_.empty() || (is_wanted_ && is_active());
-  const bool is_obsolete = !is_needed && !is_wanted_ && is_agreed_ && !has_left_;
+  const bool may_add_copy = is_wanted_ && is_active() && is_agreed_ && plan_.wanted > 1;
+  const bool is_needed = !others_.empty() || may_add_copy;
+  const bool is_obsolete = !is_needed && is_agreed_ && !has_left_;
   if (has_copies_file_ == is_needed || (!is_needed && !is_obsolete)) co_return Result<void>{};
   has_copies_file_.reset();
-  const std::string directory = options_.data_dir + "/meta";
-  const std::string path = options_.data_dir + kHasCopiesFile;
-  PREDA_CO_TRY(const std::vector<std::string> names, co_await env_.files.list(directory));
-  const bool exists = has_meta_file(names, kHasCopiesFile);
-  if (is_needed && !exists) {
-    PREDA_CO_CHECK(co_await write_file_durably(env_.files, path, Buffer{}));
-  } else if (is_needed || exists) {
-    if (is_obsolete) {
-      PREDA_CO_CHECK(co_await env_.files.remove(path));
-    }
-    PREDA_CO_CHECK(co_await env_.files.sync_directory(directory));
-  }
+  PREDA_CO_CHECK(co_await store_has_copies(&env_.files, options_.data_dir, is_needed));
   has_copies_file_ = is_needed;
   co_return Result<void>{};
 }

@@ -199,9 +199,10 @@ Task<Result<void>> Copies::activate() {
   const auto admitted = std::ranges::count_if(records_->slots(), &CopyRecords::Slot::has_stored);
   if (static_cast<std::size_t>(admitted) < kCopyDrivesMin)
     co_return make_error(ErrorCode::Unavailable, "fewer than three drives are writable");
-  PREDA_CO_CHECK(co_await records_->claim(false));
   CopyName own = own_;
   PREDA_CO_TRY(own.id, co_await load_copy_id(&env_.files, options_.data_dir));
+  // With an id, the node has had other drives. Their records are outdated if they return.
+  PREDA_CO_CHECK(co_await records_->claim(own.id != 0));
   while (own.id == 0) own.id = env_.random.next_u64();
   PREDA_CO_CHECK(co_await store_copy_id(&env_.files, options_.data_dir, own.id));
   std::vector<CopyName> whole{own};
@@ -212,26 +213,22 @@ Task<Result<void>> Copies::activate() {
 }
 
 // Order of writes: the data directory gets a new id; the records name it, and no earlier copy.
-// Without records, the node continues as one that never had copies.
+// New drives get their records from activate(), when copies are needed.
 Task<Result<void>> Copies::resume() {
   PREDA_CO_CHECK(co_await update_turn_.acquire(1, kNever));
   const SemaphoreHold turn{update_turn_, 1};
   PREDA_ASSERT(suspension_.has_value());
   PREDA_ASSERT(log_ == nullptr);
   PREDA_ASSERT(others_.empty());
-  if (records_->agreed().whole.empty()) {
-    // The records of a drive that returns must not take the new replica for the previous one.
-    const Result<void> removed = co_await env_.files.remove(options_.data_dir + kCopyIdFile);
-    if (!removed && removed.error().code != ErrorCode::NotFound) co_return removed;
-    PREDA_CO_CHECK(co_await env_.files.sync_directory(options_.data_dir + "/meta"));
-    suspension_.reset();
-    co_return Result<void>{};
+  std::uint64_t id = own_.id;
+  while (id == 0) id = env_.random.next_u64();
+  PREDA_CO_CHECK(co_await store_copy_id(&env_.files, options_.data_dir, id));
+  if (!records_->agreed().whole.empty()) {
+    own_.id = id;
+    PREDA_CO_CHECK(co_await records_->claim(false));
+    is_wanted_ = false;
+    PREDA_CO_CHECK(co_await agree(names()));
   }
-  while (own_.id == 0) own_.id = env_.random.next_u64();
-  PREDA_CO_CHECK(co_await store_copy_id(&env_.files, options_.data_dir, own_.id));
-  PREDA_CO_CHECK(co_await records_->claim(false));
-  is_wanted_ = false;
-  PREDA_CO_CHECK(co_await agree(names()));
   suspension_.reset();
   co_return Result<void>{};
 }

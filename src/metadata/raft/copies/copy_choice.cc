@@ -1,6 +1,7 @@
 #include "raft/copies/copy_choice.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -49,6 +50,11 @@ Task<Result<void>> put_in_use(std::shared_ptr<CopyDrive> drive, std::string dire
   co_return Result<void>{};
 }
 
+Task<void> try_store_has_copies(std::shared_ptr<CopyDrive> drive, std::string directory) {
+  (void)co_await drive->in_time(store_has_copies(&drive->files(), std::move(directory), true),
+                                kDriveTimeout);
+}
+
 std::shared_ptr<LogCopy> writable(const InspectedCopy& inspected) {
   auto copy = std::make_shared<LogCopy>();
   copy->name = {inspected.id, inspected.directory};
@@ -71,13 +77,6 @@ Task<Result<void>> roll_forward(std::shared_ptr<InspectedCopy> behind,
                        {"source", newest->directory},
                        {"entries", newest->log->terms().last_index() - copy->last_index()}});
   co_return co_await catch_up(copy, newest->log.get(), kDriveTimeout);
-}
-
-// Releases before 0.7.0 write no kHasCopiesFile, so the number of voters counts too. Nothing can
-// replace a sole voter; if its group has grown, the members file reveals that.
-bool may_be_abandoned(const InspectedCopy& copy, bool has_copies_file) {
-  if (copy.voter_count == 0 || (copy.voter_count == 1 && copy.is_voter)) return false;
-  return has_copies_file || copy.voter_count < kVotersWithoutCopies;
 }
 
 class Choice {
@@ -145,30 +144,26 @@ class Choice {
     co_return finish();
   }
 
-  // For a start without a drive quorum. A drive that lacks its record may have recorded a failover
-  // from `copy`. The replica has then continued elsewhere, and must not vote from here.
+  // For a start that no majority of drives confirms. A drive without a record may have held the
+  // only evidence of a failover from `copy`, whose replica has then continued elsewhere.
   Task<Result<Diagnosis>> check_never_abandoned(std::shared_ptr<InspectedCopy> copy) {
-    const auto has_record = [](const auto& slot) { return slot.contents.record.has_value(); };
-    if (search_.is_decided || std::ranges::all_of(records_->slots(), has_record))
-      co_return Diagnosis{};
+    std::vector<std::string> places;
+    for (const CopyRecords::Slot& slot : records_->slots()) {
+      if (!slot.contents.record) places.push_back(slot.drive->place());
+    }
+    if (search_.is_decided || places.empty()) co_return Diagnosis{};
     CopyDrive& drive = *copy->drive;
     const auto names =
         co_await drive.in_time(drive.files().list(copy->directory + "/meta"), kDriveTimeout);
     if (!names && names.error().code != ErrorCode::NotFound) co_return names.error();
-    if (!names || !has_meta_file(*names, kCopyIdFile)) co_return Diagnosis{};
-    Result<void> read;
-    if (copy->log == nullptr) read = co_await inspect_copy(copy, search_.copies.locate_log);
-    if (!read && read.error().code == ErrorCode::Unsupported) co_return read.error();
-    if (read ? !may_be_abandoned(*copy, has_meta_file(*names, kHasCopiesFile)) : !search_.has_peers)
+    if (!names || !has_meta_file(*names, kCopyIdFile) || !has_meta_file(*names, kHasCopiesFile))
       co_return Diagnosis{};
-    // The members file can be lost, but the group of this replica has other nodes.
-    if (!search_.is_dry_run) search_.has_peers = true;
     co_return Diagnosis{
         Finding::maybe_abandoned,
-        fmt::format("the metadata in {} may be outdated, because the drives that record the newest "
-                    "copy are empty or not mounted. If they still exist, mount them and restart "
-                    "the node",
-                    copy->directory)};
+        fmt::format("the metadata in {} may be outdated: a newer copy may be on drives that are "
+                    "now empty or missing ({}). Reconnect them, and restart the node{}",
+                    copy->directory, fmt::join(places, ", "),
+                    search_.has_peers ? "" : ". If they are lost, run `predastore recover`")};
   }
 
   void reject(const std::string& directory, const Error& error) {
@@ -339,7 +334,7 @@ class Choice {
   Task<void> select() {
     for (const auto& copy : intact_) {
       if (used_ != nullptr) {
-        const bool is_kept = !search_.is_disabled && !search_.is_decided;
+        const bool is_kept = !search_.is_disabled && !search_.is_decided && !has_other_nodes_;
         if (is_kept && copy->checkpoint) standbys_.push_back(writable(*copy));
         continue;
       }
@@ -406,6 +401,10 @@ class Choice {
     std::vector<CopyName> names{{used_->id, used_->directory}};
     for (const auto& copy : standbys_) names.push_back(copy->name);
     if (has_other_nodes_) names.push_back({kOtherNodes, "other nodes"});
+    // Earlier releases do not create this file. A full or failed disk must not prevent the start.
+    if (!standbys_.empty()) co_await try_store_has_copies(used_->drive, used_->directory);
+    if (used_->drive != search_.home)
+      co_await try_store_has_copies(search_.home, search_.home->place());
     PREDA_CO_CHECK(co_await records_->claim(search_.is_decided));
     PREDA_CO_CHECK(co_await records_->agree(std::move(names)));
     if (!used_->checkpoint) co_return Result<void>{};

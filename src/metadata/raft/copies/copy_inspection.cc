@@ -79,12 +79,6 @@ Task<Result<void>> load_copy(std::shared_ptr<InspectedCopy> copy, LogLocator loc
   PREDA_CO_TRY(const auto vote, co_await VoteFile::open(view, options.directory));
   copy->vote = vote->state();
   PREDA_CO_TRY(copy->log, co_await EntryLog::open(view, options));
-  if (identity) {
-    // A founder's log has no configuration until the members change.
-    const Configuration last = copy->log->configurations().back().configuration;
-    copy->voter_count = last.members.empty() ? identity->first.size() : last.voter_count();
-    copy->is_voter = last.members.empty() ? !identity->first.empty() : last.is_voter(identity->id);
-  }
   const TermLog& terms = copy->log->terms();
   if (terms.last_term() > copy->vote.term)
     co_return make_error(ErrorCode::Corruption,

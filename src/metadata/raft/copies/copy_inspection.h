@@ -30,8 +30,6 @@ struct InspectedCopy {
   std::string log_directory;                   // relative to `directory`
   std::optional<SnapshotManifest> checkpoint;  // of a standby copy
   HardState vote;
-  std::size_t voter_count = 0;  // in the last configuration of its log
-  bool is_voter = false;
   std::unique_ptr<FileSystem> view;
   std::unique_ptr<EntryLog> log;  // reads through `view`
 };

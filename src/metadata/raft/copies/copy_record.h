@@ -18,9 +18,6 @@ struct CopyName {
   friend bool operator==(const CopyName&, const CopyName&) = default;
 };
 
-// A group with this many voters survives the loss of a node, so its nodes keep no passive copies.
-inline constexpr std::size_t kVotersWithoutCopies = 3;
-
 // Among the whole copies: enough other nodes have the metadata as well. When no copy is left here,
 // this node gets it from them. Builds that do not know this id look for a copy that has it.
 inline constexpr std::uint64_t kOtherNodes = ~std::uint64_t{0};

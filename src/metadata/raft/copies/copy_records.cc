@@ -228,6 +228,7 @@ Task<Result<void>> CopyRecords::claim(bool is_decided) {
     if (record) run_ = std::max({run_, record->promised, record->agreed.run});
   }
   ++run_;
+  if (is_decided && agreed_.whole.empty()) run_ += kRunsOfDecision;
   step_ = 0;
   const CopyAgreement none;
   co_await store(none);

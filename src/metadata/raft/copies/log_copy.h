@@ -20,7 +20,7 @@ namespace predastore::raft {
 //   checkpoint.<id>/      its files
 //   checkpoint.<id>.crc   their checksums
 //   meta/copy             which copy it is; the last thing that is written
-//   meta/has_copies       in the active copy, while a passive one can take over
+//   meta/has_copies       in an active copy that a failover can abandon, or has abandoned
 inline constexpr const char* kCopyIdFile = "/meta/copy";
 inline constexpr const char* kHasCopiesFile = "/meta/has_copies";
 inline constexpr const char* kCheckpointFile = "/checkpoint";
@@ -32,6 +32,8 @@ bool has_meta_file(const std::vector<std::string>& names, std::string_view path)
 // The caller waits for these, and keeps `files` alive. NotFound: there is no manifest.
 Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory);
 Task<Result<void>> store_copy_id(FileSystem* files, std::string directory, std::uint64_t id);
+// Creates or removes kHasCopiesFile. A directory without a copy id is not changed.
+Task<Result<void>> store_has_copies(FileSystem* files, std::string directory, bool has_copies);
 
 // Log, vote and state of a replica on another drive than its own. Tasks of it hold it, so that it
 // stays while a drive that was given up still owes an answer. On one loop; store and trim as of

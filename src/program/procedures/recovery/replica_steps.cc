@@ -4,6 +4,7 @@
 #include "drives/copies/metadata_copies.h"
 #include "journal/compare/replica_position.h"
 #include "node/local_node.h"
+#include "raft/copies/log_copy.h"
 
 namespace predastore::procedures {
 namespace {
@@ -63,6 +64,7 @@ Task<Result<cluster::Recovered>> create_group(Environment env, node::Config conf
   auto recovered = co_await cluster::recover_metadata(env, local, open_kv, cutoff);
   if (place.copies) co_await place.copies->close();
   if (!recovered) co_return recovered;
+  PREDA_CO_CHECK(co_await raft::store_has_copies(&env.files, local.data_dir, false));
   PREDA_CO_CHECK(
       co_await cluster::note_replaced(env.files, local.data_dir, local.cluster_id, old_groups));
   co_return recovered;
