@@ -252,8 +252,9 @@ void explain(const ClusterReport& report, const std::vector<ClusterReport>& part
 
 constexpr Advice kEarlierDriveAdvice{
     "data_damaged",
-    "If an earlier drive still exists, stop its node, put the drive back, and start the node. Keep "
-    "the affected objects until you know that these drives are destroyed.",
+    "If an earlier drive still exists, mount it at another path of its node, and run `predastore "
+    "drive add PATH` there. Keep the affected objects until you know that these drives are "
+    "destroyed.",
     "heal lost", true};
 
 std::string describe_replaced_drives(const ClusterReport& report) {

@@ -184,7 +184,8 @@ admin::DriveCall& send_drive_call(ClusterCommand command, DriveVerb verb,
 void add_drive_commands(Command& root) {
   Command drive = root.group("drive", "Add, replace and remove the drives of a running node");
   send_drive_call({drive, "ls", "List the drives with their state and usage"}, DriveVerb::list);
-  ClusterCommand add{drive, "add", "Add an empty directory as a drive, or cancel a removal"};
+  ClusterCommand add{drive, "add",
+                     "Add an empty directory or an earlier drive, or cancel a removal"};
   auto& call = send_drive_call(add, DriveVerb::add, "Directory on the new disk");
   add.option("--capacity", call.capacity_bytes,
              "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
