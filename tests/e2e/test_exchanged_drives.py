@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All drives of a node are exchanged for empty ones while its data directory stays, and the earlier drives return later."""
+"""A node keeps its data directory but gets empty drives. The earlier drives return later."""
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
@@ -16,7 +16,8 @@ class Exchanges:
 
     def write(self, prefix):
         for index in range(4):
-            self.ledger.put(self.cluster.boto3(), BUCKET, f"{prefix}-{index}", Pattern(f"{prefix} {index}", 300 * KIB))
+            key = f"{prefix}-{index}"
+            self.ledger.put(self.cluster.boto3(), BUCKET, key, Pattern(key, 300 * KIB))
 
     def drives(self, node):
         return sorted((self.cluster.dir / f"n{node}/data/drives").iterdir())
@@ -37,6 +38,11 @@ class Exchanges:
                 self.cluster.query("drive", "add", drive, "--node", f"n{node}")
         self.cluster.wait_healthy()
         self.ledger.verify(self.cluster.boto3(), "with both sets of drives")
+        for node in earlier:
+            self.cluster.kill(node)
+            self.cluster.start(node)
+            self.cluster.wait_healthy()
+        self.ledger.verify(self.cluster.boto3(), "after a restart")
 
 
 class SingleNode(Exchanges, harness.ClusterTest):
@@ -67,11 +73,10 @@ class SingleNode(Exchanges, harness.ClusterTest):
 class ThreeNodes(Exchanges, JoinedClusterTest):
     def test_the_earlier_drives_of_two_nodes_are_added_beside_the_new_ones(self):
         self.cluster.wait_healthy()
-        earlier = {}
         for node in (2, 3):
             self.cluster.kill(node)
-        for node in (2, 3):
-            earlier[node] = self.take_out(node)
+        earlier = {node: self.take_out(node) for node in (2, 3)}
+        for node in earlier:
             self.cluster.start(node)
         self.cluster.wait_for_status_text("earlier drives")
         self.write("afterwards")

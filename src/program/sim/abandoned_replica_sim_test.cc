@@ -127,6 +127,31 @@ TEST_F(LostCopyRecords, an_abandoned_replica_does_not_vote) {
   expect_write_to_survive();
 }
 
+TEST_F(LostCopyRecords, a_replica_that_was_abandoned_for_its_lost_copy_id_does_not_vote) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(fail_over(1));
+  cluster_->disk(1).wipe("/data/meta/copy");
+  ASSERT_NO_FATAL_FAILURE(grow());
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  expect_write_to_survive();
+}
+
+TEST_F(LostCopyRecords, an_earlier_drive_does_not_displace_the_replica_that_has_rejoined) {
+  ASSERT_NO_FATAL_FAILURE(boot(3));
+  ASSERT_NO_FATAL_FAILURE(fail_over(1));
+  const std::string active = metadata().directory(1);
+  ASSERT_NO_FATAL_FAILURE(grow());
+  const auto earlier = cluster_->disk(1).snapshot();
+  ASSERT_NO_FATAL_FAILURE(write_and_lose_drives());
+  ASSERT_NO_FATAL_FAILURE(expect_write_to_survive());
+  pass(3s);
+  const raft::VoterId rejoined = id_of(1);
+  kill({0, 1});
+  cluster_->disk(1).roll_back(earlier, active.substr(0, active.rfind("/metadata/")));
+  ASSERT_TRUE(start_and_serve({1}));
+  EXPECT_EQ(id_of(1), rejoined);
+}
+
 TEST_F(LostCopyRecords, a_replica_that_release_0_6_has_abandoned_does_not_vote) {
   ASSERT_NO_FATAL_FAILURE(boot(3));
   ASSERT_NO_FATAL_FAILURE(fail_over(1));
@@ -220,6 +245,7 @@ TEST_F(LostCopyRecords, a_single_node_needs_its_drives_or_a_recovery) {
   EXPECT_FALSE(can_start());
   const auto plan = RecoverCommand{scheduler_, *cluster_, 0, config}.run(false, soon() + 300s);
   ASSERT_TRUE(plan) << plan.error().to_string();
+  EXPECT_THAT(plan->loss, HasSubstr("any changes after entry"));
   ASSERT_TRUE(can_start());
   ASSERT_TRUE(start_and_serve({0}));
   EXPECT_TRUE(has_written("acknowledged"));

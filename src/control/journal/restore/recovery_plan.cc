@@ -271,6 +271,11 @@ RecoveryPlan plan_from_replica(const Sources& sources, const NodeMetadata& newes
   plan.finding += sources.start_obstacle.empty()
                       ? ", and too few voters have the newest changes"
                       : ", but its server reports: " + sources.start_obstacle;
+  // Only the journal limits the loss to seconds.
+  if (!sources.start_obstacle.empty() && sources.scan.catalog.pieces().empty())
+    plan.loss = "any changes after " +
+                describe_entry(newest.replica->index, newest.replica->time_ms) +
+                ", which only the missing drives can have";
   for (const NodeMetadata* node : intact_nodes(sources)) {
     if (node->replica->time_ms > newest.replica->time_ms)
       plan.loss += "; and the changes that have diverged in " + describe_replica(*node);

@@ -223,6 +223,7 @@ class Copies {
   std::uint64_t scrub_findings_ = 0;
   bool is_own_readable_ = true;
   std::optional<bool> has_copies_file_;  // whether kHasCopiesFile exists, if known
+  std::optional<bool> has_had_records_;  // of an inactive node, if known
   std::atomic<bool> has_standby_;
   std::uint64_t replica_ = 0;  // see load_replica_digest()
   std::function<CopyPlan()> planner_;

@@ -112,7 +112,14 @@ Task<Result<void>> Copies::update() {
   const CopyPlan before = std::exchange(plan_, planner_());
   PREDA_ASSERT(!plan_.drives.empty());
   if (suspension_) co_return make_error(ErrorCode::Unavailable, suspension_->reason);
-  const bool is_needed = source_ && is_wanted_ && plan_.wanted > 1;
+  if (!is_active() && !has_had_records_) {
+    const auto id = co_await load_copy_id(&env_.files, options_.data_dir);
+    has_had_records_ = id && *id != 0;
+    if (is_closed_) co_return Result<void>{};
+  }
+  // Without new records, those of a drive that returns would select the metadata.
+  const bool replaces_records = has_had_records_ == true && plan_.drives.size() >= kCopyDrivesMin;
+  const bool is_needed = source_ && (replaces_records || (is_wanted_ && plan_.wanted > 1));
   if (!is_active() && !is_needed) {
     co_await records_->detach_all();
     co_return Result<void>{};
@@ -206,6 +213,7 @@ Task<Result<void>> Copies::activate() {
   while (own.id == 0) own.id = env_.random.next_u64();
   PREDA_CO_CHECK(co_await store_copy_id(&env_.files, options_.data_dir, own.id));
   std::vector<CopyName> whole{own};
+  if (!is_wanted_) whole.push_back({kOtherNodes, "other nodes"});
   PREDA_CO_CHECK(co_await records_->agree(std::move(whole)));
   own_ = std::move(own);
   note_agreed();
@@ -213,7 +221,7 @@ Task<Result<void>> Copies::activate() {
 }
 
 // Order of writes: the data directory gets a new id; the records name it, and no earlier copy.
-// New drives get their records from activate(), when copies are needed.
+// New drives get their records from activate().
 Task<Result<void>> Copies::resume() {
   PREDA_CO_CHECK(co_await update_turn_.acquire(1, kNever));
   const SemaphoreHold turn{update_turn_, 1};

@@ -113,6 +113,7 @@ class Choice {
     }
     PREDA_CO_CHECK(co_await record_selection());
     if (search_.is_disabled && used_->drive == search_.home) {
+      PREDA_CO_CHECK(co_await store_has_copies(&env_.files, used_->directory, false));
       PREDA_CO_TRY(const bool is_ended, co_await records_->end(used_->directory + kCopyIdFile));
       if (is_ended) records_.reset();
     }
@@ -156,8 +157,9 @@ class Choice {
     const auto names =
         co_await drive.in_time(drive.files().list(copy->directory + "/meta"), kDriveTimeout);
     if (!names && names.error().code != ErrorCode::NotFound) co_return names.error();
-    if (!names || !has_meta_file(*names, kCopyIdFile) || !has_meta_file(*names, kHasCopiesFile))
-      co_return Diagnosis{};
+    if (!names || !has_meta_file(*names, kHasCopiesFile)) co_return Diagnosis{};
+    // After a downgrade, an earlier release ends the copies without removing that file.
+    if (search_.is_disabled && !has_meta_file(*names, kCopyIdFile)) co_return Diagnosis{};
     co_return Diagnosis{
         Finding::maybe_abandoned,
         fmt::format("the metadata in {} may be outdated: a newer copy may be on drives that are "

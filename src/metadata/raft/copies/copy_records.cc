@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "telemetry/log.h"
@@ -15,6 +16,7 @@ constexpr Duration kReadWithin = 30s;  // a drive may have to spin up
 constexpr Duration kStoreWithin = 10s;
 // More than any node starts: what an operator has decided on is later than all that comes back.
 constexpr std::uint64_t kRunsOfDecision = std::uint64_t{1} << 32;
+constexpr std::int64_t kMinutesMax = std::int64_t{1} << 28;  // since 1970: the year 2480
 
 std::string path_of(const CopyDrive& drive) { return drive.directory() + "/record"; }
 std::string mark_path_of(const CopyDrive& drive) { return drive.directory() + "/committed"; }
@@ -228,7 +230,12 @@ Task<Result<void>> CopyRecords::claim(bool is_decided) {
     if (record) run_ = std::max({run_, record->promised, record->agreed.run});
   }
   ++run_;
-  if (is_decided && agreed_.whole.empty()) run_ += kRunsOfDecision;
+  if (is_decided && agreed_.whole.empty()) {
+    // The earlier drives may have had decisions too. Only the clock can outrank those.
+    const auto minutes = std::chrono::floor<std::chrono::minutes>(env_.clock.wall_now());
+    run_ += kRunsOfDecision * static_cast<std::uint64_t>(std::clamp<std::int64_t>(
+                                  minutes.time_since_epoch().count(), 1, kMinutesMax));
+  }
   step_ = 0;
   const CopyAgreement none;
   co_await store(none);

@@ -41,7 +41,7 @@ Task<Result<void>> store_copy_id(FileSystem* files, std::string directory, std::
 Task<Result<void>> store_has_copies(FileSystem* files, std::string directory, bool has_copies) {
   PREDA_CO_TRY(const std::vector<std::string> names, co_await files->list(directory + "/meta"));
   const bool exists = has_meta_file(names, kHasCopiesFile);
-  if (!has_meta_file(names, kCopyIdFile) || (!has_copies && !exists)) co_return Result<void>{};
+  if (!exists && (!has_copies || !has_meta_file(names, kCopyIdFile))) co_return Result<void>{};
   if (!exists) co_return co_await write_file_durably(*files, directory + kHasCopiesFile, Buffer{});
   if (!has_copies) {
     PREDA_CO_CHECK(co_await files->remove(directory + kHasCopiesFile));

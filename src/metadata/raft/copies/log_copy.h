@@ -32,7 +32,7 @@ bool has_meta_file(const std::vector<std::string>& names, std::string_view path)
 // The caller waits for these, and keeps `files` alive. NotFound: there is no manifest.
 Task<Result<SnapshotManifest>> load_checkpoint(FileSystem* files, std::string directory);
 Task<Result<void>> store_copy_id(FileSystem* files, std::string directory, std::uint64_t id);
-// Creates or removes kHasCopiesFile. A directory without a copy id is not changed.
+// Creates or removes kHasCopiesFile. It is created only beside a copy id.
 Task<Result<void>> store_has_copies(FileSystem* files, std::string directory, bool has_copies);
 
 // Log, vote and state of a replica on another drive than its own. Tasks of it hold it, so that it
