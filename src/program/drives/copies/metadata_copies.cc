@@ -203,6 +203,10 @@ Task<Result<MetadataPlace>> find_what_is_left(Environment env, node::Config conf
   co_return co_await find(env, std::move(config), nullptr, defaults, SearchMode::recovery);
 }
 
+Task<Result<void>> confirm_recovered(Environment env, std::string data_dir) {
+  co_return co_await raft::store_has_copies(&env.files, std::move(data_dir), false);
+}
+
 Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, node::Config config) {
   const auto home = std::make_shared<raft::CopyDrive>(env, config.data_dir, nullptr);
   raft::CopyRecords records{env, config.cluster_id, config.node_id, open_drives(env, config, {})};

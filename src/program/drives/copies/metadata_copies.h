@@ -34,6 +34,8 @@ Task<Result<void>> check_metadata_exists(Environment env, node::Config config,
 // The same for an operator who goes on with what is left, also when most drives of the node are
 // gone: the newest copy that the others know of.
 Task<Result<MetadataPlace>> find_what_is_left(Environment env, node::Config config);
+// A recovery has created a replica in `data_dir`, so no failover can have abandoned it.
+Task<Result<void>> confirm_recovered(Environment env, std::string data_dir);
 
 // Verifies the copies of a node that is not running, and writes nothing. A configuration without a
 // node id accepts the drives of any node.

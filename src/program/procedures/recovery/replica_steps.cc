@@ -4,7 +4,6 @@
 #include "drives/copies/metadata_copies.h"
 #include "journal/compare/replica_position.h"
 #include "node/local_node.h"
-#include "raft/copies/log_copy.h"
 
 namespace predastore::procedures {
 namespace {
@@ -64,9 +63,9 @@ Task<Result<cluster::Recovered>> create_group(Environment env, node::Config conf
   auto recovered = co_await cluster::recover_metadata(env, local, open_kv, cutoff);
   if (place.copies) co_await place.copies->close();
   if (!recovered) co_return recovered;
-  PREDA_CO_CHECK(co_await raft::store_has_copies(&env.files, local.data_dir, false));
   PREDA_CO_CHECK(
       co_await cluster::note_replaced(env.files, local.data_dir, local.cluster_id, old_groups));
+  PREDA_CO_CHECK(co_await drives::confirm_recovered(env, local.data_dir));
   co_return recovered;
 }
 
