@@ -38,6 +38,12 @@ std::size_t count_offline_drives(const NodeCapacities& capacities) {
   return count;
 }
 
+std::size_t count_working_drives(const NodeCapacities& capacities) {
+  std::size_t count = 0;
+  for (const auto& [node, capacity] : capacities) count += capacity.drives;
+  return count;
+}
+
 // The shards of a drive that was given up are NotFound, although the drive may return with them.
 bool may_be_on_offline_drive(const RepairPlanner& planner, const ChunkLayout& layout) {
   return std::ranges::any_of(layout.places, [&planner](const ShardPlace& place) {
@@ -206,7 +212,8 @@ Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
       pools_.try_emplace(pool, env_.clock, options_, meta_, planner).first->second.outages;
   std::set<NodeId> up = serving_nodes(up_, capacities);
   if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities) ||
-      count_offline_drives(capacities) < count_offline_drives(planner.capacities))
+      count_offline_drives(capacities) < count_offline_drives(planner.capacities) ||
+      count_working_drives(capacities) > count_working_drives(planner.capacities))
     have_nodes_changed_ = true;
   planner.up = std::move(up);
   planner.capacities = std::move(capacities);

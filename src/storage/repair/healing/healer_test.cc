@@ -186,6 +186,24 @@ TEST_F(HealerTest, an_unrepairable_chunk_is_examined_again_when_its_layout_chang
   EXPECT_TRUE(run(tasks.join()));
 }
 
+TEST_F(HealerTest, an_unrepairable_chunk_is_examined_again_when_a_drive_is_added) {
+  for (const std::uint64_t node : {1U, 2U, 3U}) nodes_.capacity_of[NodeId{node}].drives = 1;
+  const auto layouts = put_without_node_2(1);
+  lose(layouts[0], 1);
+  lose(layouts[0], 3);
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(healer_.run());
+  // The backoff after the fifth attempt is 16 s.
+  for (int i = 0; i < 240 && nodes_.orders.size() < 5; ++i) cluster_.advance(500ms);
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(nodes_.orders.size(), 5U);
+  nodes_.capacity_of[NodeId{1}].drives = 2;
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_GT(nodes_.orders.size(), 5U);
+  healer_.stop();
+  EXPECT_TRUE(run(tasks.join()));
+}
+
 TEST_F(HealerTest,
        what_cannot_be_repaired_is_tried_less_and_less_often_and_at_once_when_nodes_come) {
   const auto layouts = put_without_node_2(1);
