@@ -108,7 +108,8 @@ Task<Result<void>> check_sweep(journal::Journal* journal, meta::MetaService* met
       ErrorCode::Conflict,
       fmt::format("history {0} of the journal has changes up to {1} that the metadata lacks. The "
                   "sweep would permanently delete their shards{2}. To see whether they can be "
-                  "restored, run `predastore meta restore --from-drives --history {0} --dry-run`. "
+                  "restored, run `predastore meta restore --from-drives --config FILE --history "
+                  "{0} --dry-run`. "
                   "To accept the loss, repeat this command with --accept-loss",
                   abandoned->history.value(), journal::describe_entry(*abandoned),
                   bytes == 0 ? "" : fmt::format(" ({} orphaned bytes found so far)", bytes)));

@@ -271,11 +271,10 @@ RecoveryPlan plan_from_replica(const Sources& sources, const NodeMetadata& newes
   plan.finding += sources.start_obstacle.empty()
                       ? ", and too few voters have the newest changes"
                       : ", but its server reports: " + sources.start_obstacle;
-  // Only the journal limits the loss to seconds.
-  if (!sources.start_obstacle.empty() && sources.scan.catalog.pieces().empty())
-    plan.loss = "any changes after " +
-                describe_entry(newest.replica->index, newest.replica->time_ms) +
-                ", which only the missing drives can have";
+  // The missing drives may have both a newer copy and the end of the journal.
+  if (!sources.start_obstacle.empty() && &newest == &sources.local)
+    plan.loss =
+        "any changes after " + describe_entry(newest.replica->index, newest.replica->time_ms);
   for (const NodeMetadata* node : intact_nodes(sources)) {
     if (node->replica->time_ms > newest.replica->time_ms)
       plan.loss += "; and the changes that have diverged in " + describe_replica(*node);
@@ -330,7 +329,8 @@ Error diverged_error(const NodeMetadata& node, const PieceName& missing, History
   return make_error(
       ErrorCode::Conflict,
       fmt::format("the metadata has diverged, and only one side can be kept. For {}, run "
-                  "`predastore meta restore --from-drives --history {}`. For {}, run `predastore "
+                  "`predastore meta restore --from-drives --config FILE --history {}`. For {}, run "
+                  "`predastore "
                   "recover --accept-loss` on that node{}",
                   describe_journal(missing), missing.history.value(), describe_replica(node),
                   later));
