@@ -13,7 +13,7 @@ using ::testing::HasSubstr;
 
 constexpr const char* kHomeMetadata = "/data/meta";
 constexpr const char* kHasCopies = "/data/meta/has_copies";
-constexpr const char* kDrives = "/data/drives";
+constexpr const char* kAllDrives = "/data/drives";
 
 class LostCopyRecords : public ObjectCluster {
  protected:
@@ -273,7 +273,7 @@ TEST_F(LostCopyRecords, a_learner_is_replaced_once_and_survives_the_return_of_it
   ASSERT_NO_FATAL_FAILURE(restart());
   EXPECT_EQ(id_of(1), second);
   kill({1});
-  cluster_->disk(1).roll_back(mounted, kDrives);
+  cluster_->disk(1).roll_back(mounted, kAllDrives);
   restart();
 }
 
@@ -286,7 +286,7 @@ TEST_F(LostCopyRecords, one_of_two_voters_waits_for_its_drives_or_for_a_recovery
   lose_drives(0);
   EXPECT_FALSE(start_and_serve({0}));
   kill({0});
-  cluster_->disk(0).roll_back(mounted, kDrives);
+  cluster_->disk(0).roll_back(mounted, kAllDrives);
   ASSERT_TRUE(start_and_serve({0}));
 
   kill({0});
