@@ -5,7 +5,7 @@ processes with `predastore bench`. Results go to bench/results/ with machine and
 
     scripts/bench [--quick] [--dir DIR] [--skip-large-lists] [--tls] [--peer NAME=URL[,URL...]]... [--peers-only]
 
-DIR (default: build) must be on the disk under test, with 70 GiB free (--quick: 20).
+DIR (default: build) must be on the disk under test, with 5 % and 70 GiB free (--quick: 20).
 
 --peer measures a running S3 server beside this one, with the same client and in turn: another store, or another build. Its keys come from
 the environment: NAME_ACCESS_KEY_ID and NAME_SECRET_ACCESS_KEY (NAME in capitals), or else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
@@ -457,7 +457,10 @@ def main():
     seconds = 3 if options.quick else 8
     options.dir.mkdir(parents=True, exist_ok=True)
     # What is deleted meanwhile keeps its room until the garbage is collected, long after the run.
-    free, needed = shutil.disk_usage(options.dir).free >> 30, 20 if options.quick else 70
+    usage = shutil.disk_usage(options.dir)
+    free = usage.free >> 30
+    # A drive accepts no shards in the last 5 % of its file system.
+    needed = (20 if options.quick else 70) + (usage.total // 20 >> 30)
     if free < needed:
         sys.exit(f"scripts/bench: {options.dir} has {free} GiB free and {needed} are needed; --dir names a place on another disk")
     commit = run("git", "-C", ROOT, "rev-parse", "--short=12", "HEAD").strip()
