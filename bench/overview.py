@@ -273,14 +273,15 @@ def count_syncs(cluster, size, requests):
     tracers = []
     with tempfile.TemporaryDirectory() as base:
         for pid in cluster.pids():
-            tracers.append(subprocess.Popen(["strace", "-f", "-qq", "-e", "trace=fdatasync,fsync", "-o", f"{base}/{pid}", "-p", str(pid)],
+            tracers.append(subprocess.Popen(["strace", "-f", "-qq", "-e", "trace=fdatasync,fsync,pwritev2", "-o", f"{base}/{pid}", "-p", str(pid)],
                                             stderr=subprocess.DEVNULL))
         time.sleep(1)
         answer = cluster.bench("put", size=size, concurrency=1, requests=requests, warm_up="0s", duration="60s")
         for tracer in tracers:
             tracer.terminate()
             tracer.wait()
-        counts = [sum("sync(" in line for line in pathlib.Path(f"{base}/{pid}").read_text().splitlines()) for pid in cluster.pids()]
+        traces = [pathlib.Path(f"{base}/{pid}").read_text().splitlines() for pid in cluster.pids()]
+        counts = [sum("sync(" in line or "RWF_DSYNC" in line for line in trace) for trace in traces]
     return one(answer, "put")["requests"], counts
 
 
