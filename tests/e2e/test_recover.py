@@ -100,9 +100,9 @@ class OneNode(RecoverTest):
         machines.start(1)
         self.assertEqual(machines.boto3().list_objects_v2(Bucket="data")["KeyCount"], 2)
         sweep = machines.run(1, "cluster", "set", "--sweep", "on", check=False)
-        restore = re.search("`predastore (meta restore .*) --dry-run`", sweep.stderr)[1].split()
+        restore = re.search("`predastore (meta restore .*) --dry-run`", sweep.stderr)[1]
         machines.kill(1)
-        machines.run(1, *restore, "--config", CONFIG, "--yes")
+        machines.run(1, *restore.replace("FILE", str(CONFIG)).split(), "--yes")
         machines.start(1)
         self.ledger.verify(machines.boto3())
         machines.run(1, "cluster", "set", "--sweep", "on", "--yes")
