@@ -33,9 +33,14 @@ class Exchanges:
 
     def add_as_advised(self, earlier):
         self.cluster.wait_for_status_text("run `predastore drive add PATH`")
+        self.cluster.query("heal", "pause")  # Stands for the long retry of many chunks.
+        self.cluster.wait_for_report("heal status", state="paused")
         for node, drives in earlier.items():
             for drive in drives:
                 self.cluster.query("drive", "add", drive, "--node", f"n{node}")
+        self.cluster.wait_for_status_text("Keep the affected objects until repair has read them")
+        self.cluster.expect_status(readable=False)
+        self.cluster.query("heal", "resume")
         self.cluster.wait_healthy()
         self.ledger.verify(self.cluster.boto3(), "with both sets of drives")
         for node in earlier:

@@ -161,8 +161,8 @@ const char* loss_state(const cluster::ClusterReport& report, const repair::HealP
       return "unavailable";
   }
   const std::uint64_t unreadable = std::max<std::uint64_t>(progress.chunks_by_redundancy[0], 1);
-  const bool is_surveyed =
-      !progress.is_paused && progress.chunks_left >= report.state->repair_pending;
+  const bool is_surveyed = !progress.is_paused && progress.chunks_unconfirmed == 0 &&
+                           progress.chunks_left >= report.state->repair_pending;
   return is_surveyed && progress.chunks_unrepairable >= unreadable ? "lost" : "suspected";
 }
 

@@ -228,8 +228,10 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   bool is_verifying = status.upkeep.is_verifying.value_or(false);
   io(is_verifying, status.is_catching_up);
   io.set(status.upkeep.is_verifying, std::optional{is_verifying});
-  if (io.has_more(!status.adoption_progress.empty()))
-    io.text(status.adoption_progress, kFailureMaxBytes);
+  auto& unconfirmed = status.heal.progress.chunks_unconfirmed;
+  if (!io.has_more(unconfirmed > 0 || !status.adoption_progress.empty())) return;
+  io.text(status.adoption_progress, kFailureMaxBytes);
+  if (io.has_more(unconfirmed > 0)) io(unconfirmed);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

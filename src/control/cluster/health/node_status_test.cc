@@ -80,6 +80,16 @@ TEST(NodeStatus, packet_loss_and_an_unencrypted_lane_extend_the_message) {
   EXPECT_EQ(decode_node_status(as_bytes(encode_node_status(status))).value().lane, status.lane);
 }
 
+TEST(NodeStatus, unconfirmed_losses_extend_the_message) {
+  NodeStatus status = sample();
+  status.upkeep.is_verifying = false;
+  const std::string without = encode_node_status(status);
+  status.heal.progress.chunks_unconfirmed = 7;
+  const std::string with = encode_node_status(status);
+  EXPECT_TRUE(with.starts_with(without));
+  EXPECT_EQ(decode_node_status(as_bytes(with)).value().heal.progress.chunks_unconfirmed, 7U);
+}
+
 TEST(NodeStatus, what_is_encoded_comes_back) {
   const auto back = decode_node_status(as_bytes(encode_node_status(sample())));
   ASSERT_TRUE(back.has_value());

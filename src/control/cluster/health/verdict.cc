@@ -257,6 +257,12 @@ constexpr Advice kEarlierDriveAdvice{
     "destroyed.",
     "heal lost", true};
 
+constexpr Advice kUnconfirmedLossAdvice{
+    "data_damaged",
+    "Keep the affected objects until repair has read them again: a node or drive may have returned "
+    "with their shards. Resume repair if it is paused.",
+    "heal status", true};
+
 std::string describe_replaced_drives(const ClusterReport& report) {
   std::string text;
   for (const NodeReport& node : report.nodes) {
@@ -322,11 +328,13 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   const std::string text = count_text(lost, "chunk is", "chunks are") +
                            " damaged beyond repair; `predastore heal lost` lists the objects";
   const std::string replaced = describe_replaced_drives(report);
-  if (replaced.empty()) {
-    verdict.add_reason({ProblemKind::data_damaged}, text);
-  } else {
+  if (!replaced.empty()) {
     verdict.add_reason({.advice = &kEarlierDriveAdvice},
                        text + ". Their shards may be on the earlier drives at " + replaced);
+  } else if (leader->heal.progress.chunks_unconfirmed > 0) {
+    verdict.add_reason({.advice = &kUnconfirmedLossAdvice}, text);
+  } else {
+    verdict.add_reason({ProblemKind::data_damaged}, text);
   }
 }
 

@@ -33,6 +33,8 @@ struct HealProgress {
   std::uint64_t bytes_left = 0;
   std::uint64_t chunks_waiting = 0;  // for a node, or for the next try
   std::uint64_t chunks_unrepairable = 0;
+  // Those of them that were last read before a change of the nodes or drives, or before a pause.
+  std::uint64_t chunks_unconfirmed = 0;
   std::uint64_t bytes_per_second = 0;        // of the last seconds
   std::uint64_t limit_bytes_per_second = 0;  // 0: none
   // Of what is left: chunks by how many more shards may be lost, see level_of().

@@ -204,6 +204,29 @@ TEST_F(HealerTest, an_unrepairable_chunk_is_examined_again_when_a_drive_is_added
   EXPECT_TRUE(run(tasks.join()));
 }
 
+TEST_F(HealerTest, a_loss_is_unconfirmed_from_the_arrival_of_a_drive_until_it_is_read_again) {
+  for (const std::uint64_t node : {1U, 2U, 3U}) nodes_.capacity_of[NodeId{node}].drives = 1;
+  for (const ChunkLayout& layout : put_without_node_2(3)) {
+    lose(layout, 1);
+    lose(layout, 3);
+  }
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(healer_.run());
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(healer_.progress().chunks_unconfirmed, 0U);
+  set_paused(true);
+  nodes_.capacity_of[NodeId{1}].drives = 2;
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(healer_.progress().chunks_unrepairable, 3U);
+  EXPECT_EQ(healer_.progress().chunks_unconfirmed, 3U);
+  set_paused(false);
+  for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(healer_.progress().chunks_unrepairable, 3U);
+  EXPECT_EQ(healer_.progress().chunks_unconfirmed, 0U);
+  healer_.stop();
+  EXPECT_TRUE(run(tasks.join()));
+}
+
 TEST_F(HealerTest,
        what_cannot_be_repaired_is_tried_less_and_less_often_and_at_once_when_nodes_come) {
   const auto layouts = put_without_node_2(1);

@@ -47,7 +47,11 @@ bool RepairBacklog::is_survey_due(std::uint64_t queue_length) const {
 
 void RepairBacklog::invalidate() {
   is_invalid_ = true;
-  for (auto& [key, trial] : trials_) trial.next_try = clock_.now();
+  for (auto& [key, trial] : trials_) {
+    trial.next_try = clock_.now();
+    trial.is_outdated = true;
+  }
+  progress_.chunks_unconfirmed = progress_.chunks_unrepairable;
 }
 
 void RepairBacklog::clear() {
@@ -85,7 +89,7 @@ Task<Result<void>> RepairBacklog::survey() {
     if (page.size() < options_.page_items) break;
   }
   std::erase_if(trials_, [this](const auto& each) { return each.second.survey != survey_count_; });
-  progress_.chunks_unrepairable = 0;
+  progress_.chunks_unrepairable = progress_.chunks_unconfirmed = 0;
   progress_.damaged.clear();
   for (const auto& [key, trial] : trials_) report_damage(trial);
   is_invalid_ = false;
@@ -206,6 +210,7 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
   }
   Trial& trial = trials_[key];
   trial.outcome = outcome;
+  trial.is_outdated = false;
   trial.generation = layout.generation;
   trial.failed_worker = answer ? NodeId{} : worker;
   trial.delay = std::min(options_.retry_max, std::max(options_.retry_min, 2 * trial.delay));
@@ -238,12 +243,14 @@ void RepairBacklog::uncount(Trial& trial) {
 void RepairBacklog::report_damage(const Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) return;
   ++progress_.chunks_unrepairable;
+  if (trial.is_outdated) ++progress_.chunks_unconfirmed;
   if (progress_.damaged.size() < kDamagedChunksMax) progress_.damaged.push_back(trial.damaged);
 }
 
 void RepairBacklog::withdraw_damage(const Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) return;
   subtract(progress_.chunks_unrepairable, 1);
+  if (trial.is_outdated) subtract(progress_.chunks_unconfirmed, 1);
   std::erase(progress_.damaged, trial.damaged);
 }
 

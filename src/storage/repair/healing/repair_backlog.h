@@ -64,6 +64,7 @@ class RepairBacklog {
     Instant next_try{};
     std::uint64_t survey = 0;  // the last one that saw the chunk
     bool is_counted = false;   // its retry is scheduled
+    bool is_outdated = false;  // the outcome predates the last invalidate()
     NodeId failed_worker;
     DamagedChunk damaged;
   };
