@@ -8,6 +8,7 @@
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/node_status.h"
+#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/scheme_checks.h"
@@ -26,6 +27,11 @@ constexpr Advice kPoolRingAdvice{
     "The leader updates the ring within seconds. If the problem remains, check its log and the "
     "node's drives.",
     "drive ls --node {0}"};
+constexpr Advice kUncheckedDataAdvice{
+    "data_unavailable",
+    "Wait until the new or returned drives have been checked. If they replace drives that still "
+    "exist, mount those at other paths, and run `predastore drive add PATH` for each.",
+    "heal status", true};
 constexpr Advice kBalancingAdvice{
     "balancing_available",
     "Enable balancing when the cluster has feature level 22. It moves data in the background. To "
@@ -174,12 +180,25 @@ const char* doubt_about_reads(const ClusterReport& part) {
   return nullptr;
 }
 
+ProblemCause cause_of_unavailable_data(const ClusterReport& part) {
+  const auto can_return = [](const NodeReport& node) {
+    return (node.may_hold_data && !node.is_up) || std::ranges::any_of(node.drives, is_offline);
+  };
+  const auto has_unchecked_drive = [](const NodeReport& node) {
+    return std::ranges::any_of(node.drives, &shard::DriveInfo::is_unreconciled);
+  };
+  if (std::ranges::none_of(part.nodes, can_return) &&
+      std::ranges::any_of(part.nodes, has_unchecked_drive))
+    return {.advice = &kUncheckedDataAdvice};
+  return {ProblemKind::data_unavailable};
+}
+
 void judge_redundancy(const ClusterReport& part, Verdict& verdict) {
   Tolerance data = data_tolerance(part);
   if (part.pool && part.chunk_count == 0) data.shards = std::max(0, data.shards);
   if (data.shards < 0)
     verdict.add_reason(
-        {ProblemKind::data_unavailable},
+        cause_of_unavailable_data(part),
         fmt::format("some data{} has too few shards on nodes that are up", in_pool(part)));
   if (!part.state) return;
   verdict.repair_pending = part.state->repair_pending;

@@ -201,5 +201,19 @@ TEST_F(PoolHealth, a_node_that_growth_waits_for_is_missed) {
   EXPECT_THAT(judge(report_).reasons, ElementsAre("node n4 is down: no route"));
 }
 
+TEST_F(PoolHealth, starting_nodes_is_advised_only_if_one_is_down) {
+  const auto cause = [this] {
+    return judge(report_).causes.at("some data has too few shards on nodes that are up");
+  };
+  for (NodeReport& node : nodes_) {
+    node.drives[0].is_unreconciled = true;
+    node.is_drive_good = false;
+  }
+  ASSERT_NE(cause().advice, nullptr);
+  EXPECT_THAT(cause().advice->next_step, HasSubstr("drive add PATH"));
+  nodes_[2].is_up = false;
+  EXPECT_EQ(cause().kind, ProblemKind::data_unavailable);
+}
+
 }  // namespace
 }  // namespace predastore::cluster
