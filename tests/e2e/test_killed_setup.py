@@ -188,6 +188,16 @@ class KilledSetup(DeclaredServerTest):
             self.assertEqual(pool.stat().st_uid, SERVICE_USER)
         self.expect_start(["--config", self.config])
 
+    def test_cluster_init_warns_of_a_drive_that_it_creates(self):
+        mounted, mistyped = self.disks / "mounted", self.disks / "mistyped"
+        mounted.mkdir()
+        words = "cluster", "init", "--host", "127.0.0.1", "--dir", self.home
+        pools = f"--pool=hdd={mounted}", f"--pool=hdd={mistyped}"
+        done = self.execute([BINARY, *words, *pools], {})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("mistyped did not exist and was created", done.stderr)
+        self.assertNotIn("mounted did not exist", done.stderr)
+
     def test_cluster_init_resumes_only_with_the_same_options(self):
         words = "cluster", "init", "--dir", self.home, "--host"
         self.interrupt(next(self.each_step("^unlink .*begun")), *words, "127.0.0.1")

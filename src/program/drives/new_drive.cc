@@ -137,4 +137,13 @@ Result<void> prepare_drive(const node::Config& config, const std::string& path) 
   return give_to_node(config, place.string());
 }
 
+std::string created_drive_warning(const std::string& path) {
+  const std::string directory = resolved_path(path);
+  return fmt::format(
+      "warning: {0} did not exist and was created on the file system mounted at {1}. If that is "
+      "not the intended disk, add the right one to the running node, and run `predastore drive rm "
+      "{0}`",
+      directory, MountTable::load().mount_point_of(directory).value_or("/"));
+}
+
 }  // namespace predastore::drives

@@ -17,6 +17,9 @@ namespace predastore::drives {
 Result<void> prepare_drive(const node::Config& config, const std::string& path);
 // The same checks, without any change.
 Result<void> check_new_drive(const node::Config& config, const std::string& path);
+// The warning for a drive whose directory had to be created. A typing error cannot be told from a
+// new subdirectory of a mounted disk, so it is not rejected.
+std::string created_drive_warning(const std::string& path);
 // InvalidArgument if the reserve would leave no space for a shard file. 0 is no limit.
 Result<void> check_drive_capacity(std::uint64_t capacity_bytes);
 // Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.

@@ -121,11 +121,15 @@ Result<void> check_pool_drives(const PoolOptions& options, const std::string& ho
   return {};
 }
 
-Result<void> prepare_pool_drives(const PoolOptions& options, const std::string& home) {
+Result<std::string> prepare_pool_drives(const PoolOptions& options, const std::string& home) {
+  std::string warnings;
   for (const node::DriveEntry& drive : options.drives) {
+    std::error_code error;
+    const bool existed = std::filesystem::exists(drive.directory, error);
     PREDA_CHECK(drives::prepare_drive(config_with_pools(options, home), drive.directory));
+    if (!existed) warnings += drives::created_drive_warning(drive.directory) + "\n";
   }
-  return {};
+  return warnings;
 }
 
 }  // namespace predastore::procedures

@@ -35,8 +35,8 @@ Result<void> check_writable(const std::string& directory);
 Result<void> check_pool_support(std::uint32_t feature_level);
 
 // For a new node whose files are in `home`. The first changes nothing. The second creates the
-// directories, and gives them to the owner of `home`.
+// directories, and gives them to the owner of `home`. It returns a warning line for each new one.
 Result<void> check_pool_drives(const PoolOptions& options, const std::string& home);
-Result<void> prepare_pool_drives(const PoolOptions& options, const std::string& home);
+Result<std::string> prepare_pool_drives(const PoolOptions& options, const std::string& home);
 
 }  // namespace predastore::procedures

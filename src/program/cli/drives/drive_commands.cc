@@ -14,7 +14,6 @@
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
-#include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 
@@ -95,12 +94,7 @@ Result<std::string> prepare_local_path(const drives::ConfigFile& file,
   std::error_code error;
   const bool existed = std::filesystem::exists(path, error);
   PREDA_CHECK(drives::prepare_drive(file.config, call.path));
-  // A typing error cannot be told from a new subdirectory of a mounted disk, so it is not rejected.
-  if (const std::string directory = drives::resolved_path(path); !existed)
-    fmt::print(stderr,
-               "predastore: warning: {0} did not exist and was created on the file system mounted "
-               "at {1}. If that is not the intended disk, run `predastore drive rm {0}`\n",
-               directory, drives::MountTable::load().mount_point_of(directory).value_or("/"));
+  if (!existed) fmt::print(stderr, "predastore: {}\n", drives::created_drive_warning(path));
   return path;
 }
 

@@ -77,7 +77,9 @@ int cluster_init(procedures::FirstNode wanted, bool is_started,
     return fail(is_usage ? kExitUsage : kExitFailed, made.error().detail);
   }
   PREDA_CHECK_EXIT(kExitFailed, procedures::give_to_service(wanted.directory));
-  PREDA_CHECK_EXIT(kExitFailed, procedures::prepare_pool_drives(wanted.pools, wanted.directory));
+  PREDA_TRY_EXIT(kExitFailed, const std::string warnings,
+                 procedures::prepare_pool_drives(wanted.pools, wanted.directory));
+  fmt::print(stderr, "{}", warnings);
   PREDA_TRY_EXIT(kExitFailed, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) return fail(kExitConfig, check.report(config_file));

@@ -368,7 +368,9 @@ class HostJoinSite final : public procedures::JoinSite {
     if (pools_.has_labels()) {
       PREDA_CHECK(check_cluster_has_pools(config_file, token_));
     }
-    return procedures::prepare_pool_drives(pools_, directory_);
+    PREDA_TRY(const std::string warnings, procedures::prepare_pool_drives(pools_, directory_));
+    fmt::print(stderr, "{}", warnings);
+    return {};
   }
 
   Result<std::string> claim(const std::string& config_file, const std::string& machine) override {
