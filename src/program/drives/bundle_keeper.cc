@@ -354,8 +354,8 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
   if (policy == BundlePolicy::unknown || policy == BundlePolicy::awaits_secret) return {};
   if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
-    return "a scheme with one data shard, which writes during an outage can also use, must be "
-           "recoverable from one drive";
+    return "each drive needs the complete keys while a mirrored scheme, such as 1+1, is "
+           "configured or in use. Writes during an outage can use one";
   return layout.is_complete ? "key shares need three file systems or a peer list"
                             : "key shares are created only while all drives work";
 }
