@@ -9,6 +9,7 @@ namespace predastore::repair {
 namespace {
 
 constexpr std::size_t kTrialsMax = 100'000;
+constexpr std::size_t kLastLevel = kRedundancyLevels - 1;
 // The pause between surveys, per queued chunk. Reading an entry takes about 5 µs.
 constexpr Duration kSurveyPause = 1ms;
 constexpr Duration kUrgentSurveyPause = 50us;
@@ -138,15 +139,26 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
     uncount(trial);
     withdraw_damage(trial);
     trial.outcome = RepairOutcome::waiting;
+    trial.is_outdated = true;
     trial.next_try = clock_.now();
   }
   if (clock_.now() >= trial.next_try) return add_ready(std::move(chunk));
   if (!trial.is_counted) schedule_retry(std::move(chunk), trial);
 }
 
+// If there are many such chunks, one of them is always due. As the most urgent work, their retries
+// would starve every other chunk.
+bool RepairBacklog::is_hopeless(const PendingChunk& chunk, const std::string& key) const {
+  const auto found = trials_.find(key);
+  if (found == trials_.end()) return chunk.redundancy < 0 && trials_.size() >= kTrialsMax;
+  const Trial& trial = found->second;
+  return (chunk.redundancy < 0 || trial.outcome == RepairOutcome::unrepairable) &&
+         trial.delay >= options_.retry_max && !trial.is_outdated;
+}
+
 void RepairBacklog::add_ready(PendingChunk chunk) {
   std::string key = backlog_key(chunk.item.layout);
-  const std::size_t level = level_of(chunk.redundancy);
+  const std::size_t level = is_hopeless(chunk, key) ? kLastLevel : level_of(chunk.redundancy);
   for (auto& chunks : ready_) chunks.erase(key);
   // More urgent chunks are still to be read.
   if (level > dropped_level_.value_or(level) || (cursor_ && level > cursor_->level))
@@ -181,8 +193,8 @@ std::optional<PendingChunk> RepairBacklog::pop() {
 }
 
 std::optional<int> RepairBacklog::next_redundancy() const {
-  for (const auto& chunks : ready_) {
-    if (!chunks.empty()) return chunks.begin()->second.redundancy;
+  for (std::size_t level = 0; level < kLastLevel; ++level) {
+    if (!ready_[level].empty()) return ready_[level].begin()->second.redundancy;
   }
   return std::nullopt;
 }

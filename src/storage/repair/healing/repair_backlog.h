@@ -47,8 +47,9 @@ class RepairBacklog {
   // When this node stops leading.
   void clear();
 
-  // The chunk with the least redundancy.
+  // The chunk with the least redundancy. Those that keep being unreadable come last.
   std::optional<PendingChunk> pop();
+  // None if any other work is more urgent than the next chunk.
   std::optional<int> next_redundancy() const;
   void note(PendingChunk chunk, NodeId worker, const Result<RepairAnswer>& answer);
   // The node that failed to run the last attempt, if any.
@@ -64,7 +65,7 @@ class RepairBacklog {
     Instant next_try{};
     std::uint64_t survey = 0;  // the last one that saw the chunk
     bool is_counted = false;   // its retry is scheduled
-    bool is_outdated = false;  // the outcome predates the last invalidate()
+    bool is_outdated = false;  // the outcome predates invalidate() or a change of the layout
     NodeId failed_worker;
     DamagedChunk damaged;
   };
@@ -78,6 +79,7 @@ class RepairBacklog {
   Task<Result<void>> refill();
   Task<Result<std::vector<meta::RepairItem>>> read_page(std::string after);
   void admit(meta::RepairItem item, bool is_new);
+  bool is_hopeless(const PendingChunk& chunk, const std::string& key) const;
   void add_ready(PendingChunk chunk);
   void drop(std::size_t level);
   void schedule_retry(PendingChunk chunk, Trial& trial);

@@ -99,6 +99,31 @@ TEST_F(BacklogTest, a_failed_chunk_is_retried_between_surveys) {
   EXPECT_EQ(backlog_.entries_read(), 31U);
 }
 
+// One pass over the lost chunks takes longer than their backoff, so one of them is always due.
+TEST_F(BacklogTest, retries_of_lost_chunks_do_not_starve_other_work) {
+  for (const ChunkLayout& layout : queue(12, 1)) report(layout, 2);
+  const auto work = [this](int attempts) {
+    for (int i = 0; i < attempts; ++i) {
+      update();
+      PendingChunk chunk = backlog_.pop().value();
+      if (chunk.redundancy > 0) {
+        repair(std::move(chunk));
+      } else {
+        backlog_.note(std::move(chunk), NodeId{1}, RepairAnswer{RepairOutcome::unrepairable, 0, 1});
+      }
+      cluster_.advance(20s);
+    }
+  };
+  queue(1, 1);
+  work(100);
+  EXPECT_EQ(progress_.chunks_unrepairable, 12U);
+  EXPECT_EQ(progress_.chunks_left, 12U);
+  backlog_.invalidate();
+  EXPECT_EQ(progress_.chunks_unconfirmed, 12U);
+  work(12);
+  EXPECT_EQ(progress_.chunks_unconfirmed, 0U);
+}
+
 TEST_F(BacklogTest, an_unrepairable_chunk_stays_reported_while_it_is_retried) {
   queue(2, 1);
   const Result<RepairAnswer> unrepairable = RepairAnswer{RepairOutcome::unrepairable, 0, 1};
