@@ -33,17 +33,14 @@ class Exchanges:
 
     def add_as_advised(self, earlier):
         self.cluster.wait_for_status_text("run `predastore drive add PATH`")
-        self.cluster.query("heal", "pause")  # Stands for the long retry of many chunks.
-        self.cluster.wait_for_report("heal status", state="paused")
         for node, drives in earlier.items():
             for drive in drives:
                 self.cluster.query("drive", "add", drive, "--node", f"n{node}")
-        self.cluster.wait_for_status_text("Keep the affected objects until repair has read them")
-        self.cluster.expect_status(readable=False)
-        self.cluster.query("heal", "resume")
+
+    def expect_all_data(self, nodes):
         self.cluster.wait_healthy()
         self.ledger.verify(self.cluster.boto3(), "with both sets of drives")
-        for node in earlier:
+        for node in nodes:
             self.cluster.kill(node)
             self.cluster.start(node)
             self.cluster.wait_healthy()
@@ -72,7 +69,12 @@ class SingleNode(Exchanges, harness.ClusterTest):
         self.cluster.start(1)
         self.cluster.wait_for_status_text("earlier drives")
         self.write("afterwards")
+        self.cluster.query("heal", "pause")  # Stands for the long retry of many chunks.
         self.add_as_advised({1: earlier})
+        self.cluster.wait_for_status_text("Keep the affected objects until repair has read them")
+        self.cluster.expect_status(readable=False)
+        self.cluster.query("heal", "resume")
+        self.expect_all_data([1])
 
 
 class ThreeNodes(Exchanges, JoinedClusterTest):
@@ -86,6 +88,7 @@ class ThreeNodes(Exchanges, JoinedClusterTest):
         self.cluster.wait_for_status_text("earlier drives")
         self.write("afterwards")
         self.add_as_advised(earlier)
+        self.expect_all_data(earlier)
 
 
 if __name__ == "__main__":

@@ -78,8 +78,9 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "Start the nodes that are down and mount the missing drives. Do not remove them.", nullptr,
      true},
     {ProblemKind::data_damaged, "data_damaged",
-     "List the affected objects, and upload them again or delete them. In a versioned bucket, "
-     "delete the damaged versions by their ids.",
+     "If a replaced drive still exists, mount it at another path of its node, and run `predastore "
+     "drive add PATH` there. Otherwise list the affected objects, and upload them again or delete "
+     "them. In a versioned bucket, delete the damaged versions by their ids.",
      "heal lost", true},
     {ProblemKind::repair_pending, "repair_pending",
      "Repair needs a running node with free space for each shard. Check that it makes progress.",

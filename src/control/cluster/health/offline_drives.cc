@@ -15,6 +15,10 @@ constexpr Advice kOfflineDataAdvice{
     "replace or remove its drive; `heal lost` then lists the losses.",
     nullptr, true};
 
+constexpr Advice kUnexaminedDataAdvice{
+    "data_unavailable", "Resume repair, and keep the affected objects and any replaced drives.",
+    "heal resume", true};
+
 bool lacks_intact_shards(const meta::RepairItem& item) {
   std::size_t intact = 0;
   for (std::size_t role = 0; role < item.layout.places.size(); ++role) {
@@ -28,11 +32,8 @@ bool lacks_intact_shards(const meta::RepairItem& item) {
 
 // For the part of the queue that the report does not contain.
 std::uint64_t unreadable_by_leader(const ClusterReport& report) {
-  const auto has_offline = [](const NodeReport& node) {
-    return std::ranges::any_of(node.drives, is_offline);
-  };
   for (const NodeReport& node : report.nodes) {
-    if (report.leader != node.id || std::ranges::none_of(report.nodes, has_offline)) continue;
+    if (report.leader != node.id || !has_offline_drive(report)) continue;
     const repair::HealProgress& progress = node.heal.progress;
     const std::uint64_t count = progress.chunks_by_redundancy.front();
     const auto lost =
@@ -42,10 +43,27 @@ std::uint64_t unreadable_by_leader(const ClusterReport& report) {
   return 0;
 }
 
+// Otherwise repair reads these chunks within seconds, and reports the result.
+void explain_unexamined_data(const ClusterReport& report, Verdict& verdict) {
+  if (!report.state || !report.state->is_heal_paused) return;
+  const auto count = std::ranges::count_if(report.waiting, lacks_intact_shards);
+  if (count == 0) return;
+  verdict.is_readable = false;
+  verdict.add_reason({.advice = &kUnexaminedDataAdvice},
+                     fmt::format("{} may have too few intact shards, and repair is paused",
+                                 count_text(static_cast<std::uint64_t>(count), "chunk", "chunks")));
+}
+
 }  // namespace
 
 bool is_offline(const shard::DriveInfo& drive) {
   return drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding;
+}
+
+bool has_offline_drive(const ClusterReport& report) {
+  return std::ranges::any_of(report.nodes, [](const NodeReport& node) {
+    return std::ranges::any_of(node.drives, is_offline);
+  });
 }
 
 bool may_be_on_offline_drive(const ClusterReport& report, const ChunkLayout& layout) {
@@ -66,7 +84,7 @@ void explain_offline_data(const ClusterReport& report, Verdict& verdict) {
   }
   if (verdict.repair_pending > report.waiting.size())
     count = std::max(count, unreadable_by_leader(report));
-  if (count == 0) return;
+  if (count == 0) return explain_unexamined_data(report, verdict);
   verdict.is_readable = false;
   verdict.add_reason({.advice = &kOfflineDataAdvice},
                      fmt::format("{} too few intact shards while drives are offline",

@@ -32,5 +32,19 @@ TEST(OfflineDrives, their_chunks_are_unavailable_in_every_part_of_the_queue) {
   EXPECT_FALSE(may_be_on_offline_drive(report, item.layout));
 }
 
+TEST(PausedRepair, data_with_too_many_reported_shards_is_not_called_readable) {
+  ClusterReport report = three_nodes();
+  meta::RepairItem& item = report.waiting.emplace_back();
+  for (const NodeReport& node : report.nodes)
+    item.layout.places.push_back({node.id, WriteId{1}, false, true});
+  item.damaged = {ShardRole{0}};
+  report.state->repair_pending = 1;
+  report.state->is_heal_paused = true;
+  EXPECT_TRUE(judge(report).is_readable);
+  item.damaged.push_back(ShardRole{1});
+  EXPECT_FALSE(judge(report).is_readable);
+  EXPECT_THAT(judge(report).reasons, ::testing::Contains(::testing::HasSubstr("repair is paused")));
+}
+
 }  // namespace
 }  // namespace predastore::cluster

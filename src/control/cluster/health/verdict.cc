@@ -259,8 +259,8 @@ constexpr Advice kEarlierDriveAdvice{
 
 constexpr Advice kUnconfirmedLossAdvice{
     "data_damaged",
-    "Keep the affected objects until repair has read them again: a node or drive may have returned "
-    "with their shards. Resume repair if it is paused.",
+    "Keep the affected objects until repair has read them again with all drives online, because a "
+    "drive may still have their shards. Resume repair if it is paused.",
     "heal status", true};
 
 std::string describe_replaced_drives(const ClusterReport& report) {
@@ -331,7 +331,7 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   if (!replaced.empty()) {
     verdict.add_reason({.advice = &kEarlierDriveAdvice},
                        text + ". Their shards may be on the earlier drives at " + replaced);
-  } else if (leader->heal.progress.chunks_unconfirmed > 0) {
+  } else if (leader->heal.progress.chunks_unconfirmed > 0 || has_offline_drive(report)) {
     verdict.add_reason({.advice = &kUnconfirmedLossAdvice}, text);
   } else {
     verdict.add_reason({ProblemKind::data_damaged}, text);

@@ -549,6 +549,23 @@ TEST(Status, lost_data_is_named_before_the_repair_queue) {
   EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("heal lost")));
 }
 
+TEST(Status, lost_objects_are_kept_while_a_drive_may_have_their_shards) {
+  ClusterReport report = three_nodes();
+  report.state->repair_pending = report.nodes[0].heal.progress.chunks_unrepairable = 1;
+  const auto advises_keeping = [&report] {
+    const Verdict verdict = judge(report);
+    const Advice* advice = verdict.causes.at(verdict.reasons.back()).advice;
+    EXPECT_THAT(verdict.reasons.back(), HasSubstr("beyond repair"));
+    return advice != nullptr && std::string_view{advice->next_step}.starts_with("Keep");
+  };
+  EXPECT_FALSE(advises_keeping());
+  report.nodes[0].heal.progress.chunks_unconfirmed = 1;
+  EXPECT_TRUE(advises_keeping());
+  report.nodes[0].heal.progress.chunks_unconfirmed = 0;
+  report.nodes[1].drives.emplace_back().state = shard::DriveState::rebuilding;
+  EXPECT_TRUE(advises_keeping());
+}
+
 TEST(MayFail, an_exception_never_covers_every_drive) {
   ClusterReport report = small_cluster(2, 1);
   report.rs = RsConfig{1, 1};

@@ -115,8 +115,8 @@ void print_lost(const api::LostObjects& lost) {
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
   if (std::ranges::count(lost.objects, "lost", &api::LostObject::state) > 0)
     fmt::print(
-        "before you delete any, run `predastore status`. If it names an earlier drive, that drive "
-        "may still have the data\n");
+        "before you delete any, add each replaced drive that still exists with `predastore drive "
+        "add PATH`. It may have the data\n");
   if (std::ranges::any_of(lost.objects,
                           [](const auto& each) { return each.upload_id && each.state == "lost"; }))
     fmt::print("a lost upload completes only if its client sends the damaged parts again\n");
