@@ -64,6 +64,10 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
   const std::string path = absolute_path(call.path);
   PREDA_CHECK(check_drive_capacity(call.capacity_bytes));
   PREDA_CHECK(check_usable(file.config, path));
+  // A replacement of this drive takes its pool from the file if the data directory is lost too.
+  if (const auto earlier = load_drive_identity(path);
+      !pool && earlier && !earlier->pool.is_default())
+    pool = earlier->pool;
   return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes, pool),
                  {path, path});
 }
