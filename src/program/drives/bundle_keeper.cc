@@ -355,7 +355,7 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
   if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
     return "each drive needs the complete keys while a mirrored scheme, such as 1+1, is "
-           "configured or in use. Writes during an outage can use one";
+           "configured or in use. Writes during an outage can use such a scheme";
   return layout.is_complete ? "key shares need three file systems or a peer list"
                             : "key shares are created only while all drives work";
 }
