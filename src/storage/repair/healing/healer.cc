@@ -257,11 +257,11 @@ std::optional<PendingChunk> Healer::next_chunk() {
     // The nodes may have changed since the scan.
     if (!planners_.of(chunk.item).order_for(chunk.item).relocations.empty()) return chunk;
   }
-  if (std::optional<PendingChunk> chunk = backlog_.pop()) return chunk;
+  if (backlog_.next_redundancy()) return backlog_.pop();
   while (std::optional<PendingChunk> chunk = misplacements_.pop()) {
     if (!planners_.of(chunk->item).order_for(chunk->item).relocations.empty()) return chunk;
   }
-  return std::nullopt;
+  return backlog_.pop();
 }
 
 // A node that has something of the chunk, if one has time: one shard less goes over the network.

@@ -9,6 +9,7 @@ namespace predastore::repair {
 namespace {
 
 constexpr std::size_t kTrialsMax = 100'000;
+constexpr std::uint32_t kUrgentAttempts = 3;  // one or two failures may be transient
 constexpr std::size_t kLastLevel = kRedundancyLevels - 1;
 // The pause between surveys, per queued chunk. Reading an entry takes about 5 µs.
 constexpr Duration kSurveyPause = 1ms;
@@ -50,7 +51,7 @@ void RepairBacklog::invalidate() {
   is_invalid_ = true;
   for (auto& [key, trial] : trials_) {
     trial.next_try = clock_.now();
-    trial.is_outdated = true;
+    trial.attempts = 0;
   }
   progress_.chunks_unconfirmed = progress_.chunks_unrepairable;
 }
@@ -139,7 +140,7 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
     uncount(trial);
     withdraw_damage(trial);
     trial.outcome = RepairOutcome::waiting;
-    trial.is_outdated = true;
+    trial.attempts = 0;
     trial.next_try = clock_.now();
   }
   if (clock_.now() >= trial.next_try) return add_ready(std::move(chunk));
@@ -152,8 +153,9 @@ bool RepairBacklog::is_hopeless(const PendingChunk& chunk, const std::string& ke
   const auto found = trials_.find(key);
   if (found == trials_.end()) return chunk.redundancy < 0 && trials_.size() >= kTrialsMax;
   const Trial& trial = found->second;
-  return (chunk.redundancy < 0 || trial.outcome == RepairOutcome::unrepairable) &&
-         trial.delay >= options_.retry_max && !trial.is_outdated;
+  if (trial.attempts < kUrgentAttempts) return false;
+  return trial.outcome == RepairOutcome::unrepairable ||
+         (chunk.redundancy < 0 && trial.delay >= options_.retry_max);
 }
 
 void RepairBacklog::add_ready(PendingChunk chunk) {
@@ -222,7 +224,7 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
   }
   Trial& trial = trials_[key];
   trial.outcome = outcome;
-  trial.is_outdated = false;
+  ++trial.attempts;
   trial.generation = layout.generation;
   trial.failed_worker = answer ? NodeId{} : worker;
   trial.delay = std::min(options_.retry_max, std::max(options_.retry_min, 2 * trial.delay));
@@ -255,14 +257,14 @@ void RepairBacklog::uncount(Trial& trial) {
 void RepairBacklog::report_damage(const Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) return;
   ++progress_.chunks_unrepairable;
-  if (trial.is_outdated) ++progress_.chunks_unconfirmed;
+  if (trial.attempts == 0) ++progress_.chunks_unconfirmed;
   if (progress_.damaged.size() < kDamagedChunksMax) progress_.damaged.push_back(trial.damaged);
 }
 
 void RepairBacklog::withdraw_damage(const Trial& trial) {
   if (trial.outcome != RepairOutcome::unrepairable) return;
   subtract(progress_.chunks_unrepairable, 1);
-  if (trial.is_outdated) subtract(progress_.chunks_unconfirmed, 1);
+  if (trial.attempts == 0) subtract(progress_.chunks_unconfirmed, 1);
   std::erase(progress_.damaged, trial.damaged);
 }
 

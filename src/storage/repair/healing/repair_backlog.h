@@ -63,9 +63,9 @@ class RepairBacklog {
     RepairOutcome outcome = RepairOutcome::waiting;
     Duration delay{};
     Instant next_try{};
-    std::uint64_t survey = 0;  // the last one that saw the chunk
-    bool is_counted = false;   // its retry is scheduled
-    bool is_outdated = false;  // the outcome predates invalidate() or a change of the layout
+    std::uint64_t survey = 0;    // the last one that saw the chunk
+    bool is_counted = false;     // its retry is scheduled
+    std::uint32_t attempts = 0;  // since invalidate() or a change of the layout
     NodeId failed_worker;
     DamagedChunk damaged;
   };

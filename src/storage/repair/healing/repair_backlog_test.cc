@@ -115,12 +115,12 @@ TEST_F(BacklogTest, retries_of_lost_chunks_do_not_starve_other_work) {
     }
   };
   queue(1, 1);
-  work(100);
+  work(40);
   EXPECT_EQ(progress_.chunks_unrepairable, 12U);
   EXPECT_EQ(progress_.chunks_left, 12U);
   backlog_.invalidate();
   EXPECT_EQ(progress_.chunks_unconfirmed, 12U);
-  work(12);
+  work(3 * 12);
   EXPECT_EQ(progress_.chunks_unconfirmed, 0U);
 }
 
