@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """A node keeps its data directory but gets empty drives. The earlier drives return later."""
+import shutil
+
 import harness
 from harness import KIB, Ledger, Pattern
 from joined_cluster import JoinedClusterTest
@@ -87,6 +89,14 @@ class ThreeNodes(Exchanges, JoinedClusterTest):
             self.cluster.start(node)
         self.cluster.wait_for_status_text("earlier drives")
         self.write("afterwards")
+        harness.wait_for(
+            "`heal status` points to the earlier drives",
+            lambda: "add each replaced drive" in self.cluster.run_admin("heal", "status").stdout,
+        )
+        data = self.cluster.base / "old-data"
+        shutil.copytree(earlier[2][0], data / "drives/0")
+        for path, advice in (data, f"the drive {data}/drives/0"), (earlier[3][0], "on that node"):
+            self.assertIn(advice, self.cluster.run_admin("drive", "add", path, "--node=n2").stderr)
         self.add_as_advised(earlier)
         self.expect_all_data(earlier)
 

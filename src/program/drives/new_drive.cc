@@ -35,12 +35,14 @@ Result<void> check_identity(const node::Config& config, const std::string& path)
     return make_error(ErrorCode::Conflict,
                       fmt::format("{}/drive.id: {}", path, identity.error().detail));
   if (identity->cluster == config.cluster_id && identity->node == config.node_id) return {};
-  const bool is_of_cluster = identity->cluster == config.cluster_id;
+  if (identity->cluster != config.cluster_id)
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("{} is a drive of another cluster, {}. Use an empty directory",
+                                  path, to_hex(identity->cluster.span())));
   return make_error(ErrorCode::Conflict,
-                    fmt::format("{} is a drive of {} {}. Use an empty directory", path,
-                                is_of_cluster ? "node" : "another cluster,",
-                                is_of_cluster ? fmt::format("{:016x}", identity->node.value())
-                                              : to_hex(identity->cluster.span())));
+                    fmt::format("{} is a drive of node {:016x}, and may have its shards. Add it on "
+                                "that node (see `predastore node ls`), or use an empty directory",
+                                path, identity->node.value()));
 }
 
 // The service does not run as root, who adds drives.
@@ -121,6 +123,13 @@ Result<void> check_new_drive(const node::Config& config, const std::string& path
   if (fs::exists(place / "drive.id", error)) return check_identity(config, place.string());
   if (fs::exists(place, error) && !fs::is_directory(place, error))
     return make_error(ErrorCode::Conflict, path + " is not a directory");
+  for (const fs::path& inner : {place / "drives/0", place / "data/drives/0"}) {
+    if (fs::exists(inner / "drive.id", error))
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("{} has other files, including the drive {}. Specify that "
+                                    "drive, or an empty directory",
+                                    path, inner.string()));
+  }
   if (!is_unused(place.string()))
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} has other files{}. Use an empty directory", path,

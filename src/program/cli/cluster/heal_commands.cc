@@ -34,6 +34,12 @@ std::string chunk_name(const api::DamagedChunk& chunk) {
   return fmt::format("chunk {} of part {}", chunk.chunk_in_part, chunk.part);
 }
 
+void print_replaced_drives_advice() {
+  fmt::print(
+      "before you delete objects, add each replaced drive that still exists with `predastore drive "
+      "add PATH`. It may have the data\n");
+}
+
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
   fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
@@ -51,6 +57,7 @@ void print_damaged(const api::Heal& heal) {
                                           [](const auto& each) { return each.key.has_value(); }),
                     heal.chunks_unrepairable))
     fmt::print("to list all affected objects by name, run `predastore heal lost`\n");
+  print_replaced_drives_advice();
   if (std::ranges::any_of(heal.damaged,
                           [](const auto& each) { return each.version_id && !is_retained(each); }))
     fmt::print("to delete a damaged version, specify its id; a delete marker does not remove it\n");
@@ -114,9 +121,7 @@ void print_lost(const api::LostObjects& lost) {
   if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
   if (std::ranges::count(lost.objects, "lost", &api::LostObject::state) > 0)
-    fmt::print(
-        "before you delete any, add each replaced drive that still exists with `predastore drive "
-        "add PATH`. It may have the data\n");
+    print_replaced_drives_advice();
   if (std::ranges::any_of(lost.objects,
                           [](const auto& each) { return each.upload_id && each.state == "lost"; }))
     fmt::print("a lost upload completes only if its client sends the damaged parts again\n");
