@@ -64,6 +64,8 @@ def unmount_drive(site, machine, point):
     _power_off(site, machine, any_drive_may_fail, f"boot without {point}")
     disk = machine.detach(point)
     _run_degraded(site, machine, point)
+    if machine.is_started and machine is not site.machines[0] and len(site.machines) >= 3:
+        _wait_for_other_voters(site, machine)
     site.note(f"  boot with {point}")
     machine.kill()
     machine.attach(point, disk)
@@ -97,6 +99,16 @@ def _power_off(site, machine, claim, step):
         return False
     site.verify()
     return True
+
+
+def _wait_for_other_voters(site, machine):
+    """Hiding a replica is another failure. A growing cluster has a moment with only two voters."""
+    def two_others_vote(status):
+        voters = {node["name"] for node in status.get("nodes", []) if node.get("voter")}
+        is_known = status.get("complete") and status.get("state") != "unavailable"
+        return is_known and len(voters - {str(machine)}) >= 2
+
+    site.wait_until(two_others_vote)
 
 
 def _run_degraded(site, machine, point):
