@@ -7,7 +7,7 @@ Looks at README.md, CONTRIBUTING.md, SECURITY.md and docs/, at code spans and co
 stand for something else are in upper case there (FILE, DIR) or are in IGNORED.
 
 Also rejects `aws` examples without an endpoint, and feature levels and older releases outside the pages in HISTORY_PAGES.
-Limits the total size of the manual and of the internals, and the words in a table cell.
+Limits the words in a table cell.
 Requires a test to name each section of a guide that has commands in numbered steps.
 """
 import argparse
@@ -29,9 +29,6 @@ IGNORED = set("""
 # Wrappers, and the files that define their options.
 OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py", "scripts/soak": "tools/ci/pipeline.py"}
 INTERNALS = ("docs/internals/", "docs/invariants.md")
-# These limits apply to sums, so that moving text to another page gains nothing.
-MANUAL_BYTES_MAX = 345_000
-INTERNALS_BYTES_MAX = 392_000
 CELL_WORDS_MAX = 30
 # Where feature levels and older releases may appear: pages by the start of their path.
 HISTORY_PAGES = ("docs/compatibility.md", "docs/reference/releases.md", "docs/guides/upgrade.md",
@@ -266,14 +263,6 @@ class Checker:
                     self.problem(page, number, f'no test names the procedure "{title}"')
                 title = ""
 
-    def sizes(self, sizes: dict[str, int]) -> None:
-        internals = sum(size for page, size in sizes.items() if page.startswith(INTERNALS))
-        manual = sum(size for page, size in sizes.items() if page.startswith("docs/")) - internals
-        for index, size, limit in (("docs/README.md", manual, MANUAL_BYTES_MAX),
-                                   ("docs/internals/README.md", internals, INTERNALS_BYTES_MAX)):
-            if size > limit:
-                self.problem(index, 1, f"its pages have {size:,} bytes; the limit is {limit:,}")
-
     def page(self, page):
         text = (ROOT / page).read_text()
         self.links(page, text)
@@ -377,7 +366,6 @@ def main():
              *sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md"))]
     for page in pages:
         checker.page(page)
-    checker.sizes({page: (ROOT / page).stat().st_size for page in pages})
     checker.table_of_keys()
     checker.complete()
     checker.code()

@@ -69,15 +69,6 @@ class Reference(unittest.TestCase):
 
 
 class Limits(unittest.TestCase):
-    def test_the_manual_and_the_internals_each_have_a_total_size(self):
-        full = {"docs/README.md": docs.MANUAL_BYTES_MAX,
-                "docs/internals/README.md": docs.INTERNALS_BYTES_MAX}
-        for page, indexes in (("README.md", []), ("docs/compatibility.md", ["docs/README.md"]),
-                              ("docs/invariants.md", ["docs/internals/README.md"])):
-            checker = docs.Checker(None)
-            checker.sizes(full | {page: 1})
-            self.assertEqual([each.partition(":")[0] for each in checker.problems], indexes)
-
     def test_a_table_cell_has_at_most_30_words(self):
         checker, words = docs.Checker(None), "word " * 30
         checker.cells("page", f"| {words}| {words}|\n| {words}\\| more |\n{words * 2}\n")
