@@ -18,9 +18,8 @@ def checkout(commit):
     return directory
 
 
-def library_prefixes():
+def library_prefixes(triplet):
     """Releases before 0.7.0 use Debian's libraries. Pinned ones replace those that it lacks."""
-    triplet = subprocess.check_output(["gcc", "-print-multiarch"], text=True).strip()
     missing = []
     if not os.path.exists(f"/usr/lib/{triplet}/libboost_url.a"):
         missing.append(install_libraries.BOOST)
@@ -29,17 +28,29 @@ def library_prefixes():
     return [str(library.prefix(triplet)) for library in missing]
 
 
-def configure(source, tree):
-    prefixes = library_prefixes()
+def prepare_libraries(source):
+    """Returns the CMake options that select the commit's libraries."""
+    triplet = subprocess.check_output(["gcc", "-print-multiarch"], text=True).strip()
+    installer = source / "tools" / "install_libraries.py"
+    if installer.exists():
+        # From 0.7.0 on, a commit pins its libraries, and its CMake files find them.
+        subprocess.run([sys.executable, "-B", installer, triplet], check=True, stdout=sys.stderr)
+        return []
+    prefixes = library_prefixes(triplet)
     # Not every target of an old commit declares the libraries whose headers it includes.
     flags = " ".join(f"-isystem {prefix}/include" for prefix in prefixes)
     # 0.1.0 uses CMake's FindBoost, which expects these variables. The old order of the ngtcp2
     # libraries is wrong for archives, which mold accepts.
-    options = ["-DBoost_json_FOUND=ON", "-DBoost_url_FOUND=ON", "--no-warn-unused-cli",
-               "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold"]
+    return ["-DBoost_json_FOUND=ON", "-DBoost_url_FOUND=ON", "--no-warn-unused-cli",
+            "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold", f"-DCMAKE_PREFIX_PATH={';'.join(prefixes)}",
+            f"-DCMAKE_CXX_FLAGS={flags}"]
+
+
+def configure(source, tree):
+    """Releases up to 0.7.0 were built with gcc, whichever compiler CC and CXX select now."""
     subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
-                    "-DPREDASTORE_TESTS=OFF", f"-DCMAKE_PREFIX_PATH={';'.join(prefixes)}",
-                    f"-DCMAKE_CXX_FLAGS={flags}", *options], check=True, stdout=subprocess.DEVNULL)
+                    "-DPREDASTORE_TESTS=OFF", "-DCMAKE_C_COMPILER=gcc", "-DCMAKE_CXX_COMPILER=g++",
+                    *prepare_libraries(source)], check=True, stdout=subprocess.DEVNULL)
 
 
 def build(commit):
