@@ -5,8 +5,9 @@ As a program, stores a new one using the build in PREDASTORE_BUILD:
 
   golden.py created|grown ARCHIVE    one machine with three drives
   golden.py recovered ARCHIVE        the same after `meta recover`, with a backup and a journal
-  golden.py pooled ARCHIVE           one machine with two pools and encrypted key files
+  golden.py pooled ARCHIVE           one machine with two pools and key shares; requires 0.6.0
   golden.py cluster ARCHIVE          four nodes in three zones, with two drives each
+  golden.py three ARCHIVE            three nodes, and an earlier state of the drives of n2
   golden.py join ARCHIVE             one node and an unused join token; requires datefudge
 """
 import contextlib
@@ -39,6 +40,7 @@ MACHINE_ROOT = pathlib.Path("/run/predastore-golden")  # Drive paths are stored 
 BUCKET = "golden"
 VERSIONED_BUCKET, IMPORTED_BUCKET, USER = "versioned", "imported", "reader"
 ZONES = {"n1": "a", "n2": "b", "n3": "c", "n4": "c"}
+THREE_ZONES = {"n1": "a", "n2": "b", "n3": "c"}
 CHECKPOINT_TOO_NEW = "a checkpoint has changes that only the journal should have; run this again"
 POOL_BUCKET, DOMAIN = "on-hdd", "s3.golden.test"
 CENTURY_DAYS = 36_500
@@ -128,6 +130,13 @@ class GoldenMachine(Machine, harness.Observer):
     def read_log(self, _node=None):
         return self.log_file.read_text()
 
+    def create_for_a_century(self):
+        """For archives whose keys are encrypted: a test cannot extend their certificates."""
+        self.start()
+        self.wait_healthy()
+        self.stop()
+        extend_certificates(self.root / "mnt", self.points[0], CENTURY_DAYS)
+
     def close(self):
         self.kill()
         disks.unmount(MACHINE_ROOT.parent)
@@ -213,7 +222,6 @@ def damage_and_scrub(machine, data):
 
 
 def store_pooled_machine(archive):
-    """The certificates are extended by a century here, because their keys are then encrypted."""
     with contextlib.closing(GoldenMachine(3)) as machine:
         def run(*words):
             machine.run(*words, "--config", machine.config)
@@ -221,10 +229,7 @@ def store_pooled_machine(archive):
         def put(bucket, key, **extra):
             ledger.put(s3, bucket, key, harness.Pattern(key, 9000), **extra)
 
-        machine.start()
-        machine.wait_healthy()
-        machine.stop()
-        extend_certificates(machine.root / "mnt", machine.points[0], CENTURY_DAYS)
+        machine.create_for_a_century()
         machine.configure("\n[upkeep]\nscrub_period_hours = 0\n")  # keeps the stored pass
         machine.start()
         machine.wait_healthy()
@@ -256,9 +261,11 @@ def store_pooled_machine(archive):
 
 
 def plaintext_key_files(machine):
+    """`drive.key` has another format."""
     return [path for name in ("*.key", "keyring", "secrets.seal")
             for path in harness.find_files(machine.root / "mnt", name)
-            if not path.read_bytes().startswith(b"predastore-encrypted 1\n")]
+            if path.name != "drive.key"
+            and not path.read_bytes().startswith(b"predastore-encrypted 1\n")]
 
 
 def list_versions(s3):
@@ -353,31 +360,54 @@ def create_cluster(**options):
         return contextlib.closing(harness.Cluster(name="cluster", **options))
 
 
+def fill_cluster(cluster, zones, ledger):
+    """Stops the cluster, and returns its manifest without the objects."""
+    cluster.query("cluster", "set", "--upgrade", "hold", "--inline-max", 4096)
+    cluster.query("class", "set", "STANDARD_IA", "--rs", "1+2")
+    for node, zone in zones.items():
+        staged = cluster.query("ring", "assign", node, "--zone", zone)["staged"]
+    cluster.query("ring", "apply", "--sum", staged["sum"])
+    cluster.wait_for_jobs()
+    cluster.wait_healthy()
+    s3 = cluster.boto3()
+    s3.create_bucket(Bucket=BUCKET)
+    manifest = {"open": put_objects(s3, ledger), "versions": put_versions(s3, ledger),
+                "user": create_user(cluster), "import": import_bucket(cluster, ledger)}
+    cluster.stop()  # seals the shard files, which enters them into the file tables
+    return manifest
+
+
 def store_cluster(archive):
     with create_cluster(drives=2) as cluster:
-        def query(*words):
-            return json.loads(cluster.run(*words, "--output", "json", "--dir", cluster.dir).stdout)
-
         cluster.demo("add", timeout=180)  # n4 does not vote, so two nodes can be down
         cluster.nodes += 1
-        query("cluster", "set", "--upgrade", "hold", "--inline-max", 4096)
-        query("class", "set", "STANDARD_IA", "--rs", "1+2")
-        for node, zone in ZONES.items():
-            staged = query("ring", "assign", node, "--zone", zone)["staged"]
-        query("ring", "apply", "--sum", staged["sum"])
-        harness.wait_for("all jobs are done", lambda: all(
-            job["state"] == "done" for job in query("job", "ls")["jobs"]), 120)
-        cluster.wait_healthy()
-        s3, ledger = cluster.boto3(), harness.Ledger()
-        s3.create_bucket(Bucket=BUCKET)
-        manifest = {"open": put_objects(s3, ledger), "versions": put_versions(s3, ledger),
-                    "user": create_user(cluster), "import": import_bucket(cluster, ledger)}
-        cluster.stop()  # seals the shard files, which enters them into the file tables
+        ledger = harness.Ledger()
+        manifest = fill_cluster(cluster, ZONES, ledger)
         cluster.start_all()
         cluster.wait_healthy()
         put_during_outages(cluster, ledger)
         cluster.stop()
         pack(archive, cluster.base, ["cluster"], manifest | {"objects": objects_of(ledger)})
+
+
+def store_three_nodes(archive):
+    """`outdated` has the drives of n2 without the object `late`. They are copied within their last
+    run, so that only the value of its mark reveals the difference."""
+    with create_cluster(drives=2) as cluster:
+        ledger = harness.Ledger()
+        manifest = fill_cluster(cluster, THREE_ZONES, ledger)
+        cluster.start_all()
+        cluster.wait_healthy()  # Each node has now confirmed its new shards.
+        cluster.pause(2)
+        subprocess.run(["cp", "-a", cluster.dir / "n2/data/drives", cluster.base / "outdated"],
+                       check=True)
+        cluster.resume(2)
+        cluster.wait_healthy()
+        ledger.put(cluster.boto3(), BUCKET, "late", harness.Pattern("golden", 9000))
+        cluster.wait_healthy()
+        cluster.stop()
+        pack(archive, cluster.base, ["cluster", "outdated"],
+             manifest | {"objects": objects_of(ledger)})
 
 
 def store_join_token(archive):
@@ -402,6 +432,7 @@ GENERATORS = {
     "recovered": store_recovered_machine,
     "pooled": store_pooled_machine,
     "cluster": store_cluster,
+    "three": store_three_nodes,
     "join": store_join_token,
 }
 

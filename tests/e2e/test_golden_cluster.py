@@ -38,13 +38,14 @@ def enter_own_network():
 
 
 class StoredCluster(harness.Cluster):
-    def __init__(self, archive, certificates_expire, nodes):
+    def __init__(self, archive, certificates_expire, nodes, before_start=lambda cluster: None):
         self.nodes, self.tls, self.s3_port = nodes, False, golden.S3_PORT
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.manifest = golden.unpack(archive, self.base)
         if certificates_expire:
             golden.extend_certificates(self.dir, self.dir)
+        before_start(self)
         self.start_all()
         self.env = self.read_env()
 
@@ -146,7 +147,7 @@ class SecondRelease(GoldenCluster):
 class FifthRelease(GoldenCluster):
     """Stored by `golden.py cluster`, while two nodes were down."""
     archive, stored_level, certificates_expire = "cluster_61c0a12.tar.xz", 11, True
-    nodes = len(golden.ZONES)
+    zones, nodes = golden.ZONES, len(golden.ZONES)
 
     def query(self, *words):
         done = self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir)
@@ -178,7 +179,7 @@ class FifthRelease(GoldenCluster):
         (imported,) = self.query("import", "status")["imports"]
         self.assertEqual(imported["phase"], manifest["import"])
         nodes = self.cluster.wait_healthy()["nodes"]
-        self.assertEqual({node["name"]: node["zone"] for node in nodes}, golden.ZONES)
+        self.assertEqual({node["name"]: node["zone"] for node in nodes}, self.zones)
 
     def newest_level(self):
         new = harness.Cluster(nodes=1, rs="1+0")
@@ -197,10 +198,10 @@ class FifthRelease(GoldenCluster):
         self.cluster.stop()
         self.cluster.start_all()
         self.check_everything("at the newest level, after a restart")
-        # One object was stored on n1 and n3 only, so this needs the repaired shard.
+        # With four nodes, one object was stored on n1 and n3 only, so this needs the repaired shard.
         self.cluster.kill(1)
         ledger = golden.ledger_of(self.cluster.manifest["objects"])
-        ledger.verify(self.cluster.boto3(4), "without n1")
+        ledger.verify(self.cluster.boto3(self.nodes), "without n1")
         self.cluster.start(1)
         self.cluster.wait_healthy()
         ledger.put(self.cluster.boto3(2), golden.BUCKET, "upgraded", harness.Pattern(57, 100_000))
@@ -209,7 +210,7 @@ class FifthRelease(GoldenCluster):
         shutil.rmtree(self.cluster.dir / "n3/data/drives/0")
         restore_cluster(self.cluster)
         self.check_everything("after a restore from the drives")
-        ledger.verify(self.cluster.boto3(4), "after a restore from the drives")
+        ledger.verify(self.cluster.boto3(self.nodes), "after a restore from the drives")
         self.is_done = True
 
 
@@ -241,6 +242,46 @@ class Level18(FifthRelease):
         scheme, _ = wait_for("the placement is shown", lambda: self.placement("cold"), 60)
         self.assertEqual(scheme, "1+2")
         self.is_done = True
+
+
+class Level23(FifthRelease):
+    """Stored by `golden.py three`, with RocksDB 9.11."""
+    archive, stored_level = "cluster_3e47e8f2.tar.xz", 23
+    zones, nodes = golden.THREE_ZONES, len(golden.THREE_ZONES)
+
+    def check_everything(self, when):
+        super().check_everything(when)
+        self.check_use()
+        self.check_that_the_replicas_are_equal()
+
+
+class DriveMarks(unittest.TestCase):
+    def start(self, **options):
+        cluster = StoredCluster(Level23.archive, certificates_expire=True, nodes=3, **options)
+        self.addCleanup(cluster.close)
+        return cluster
+
+    def test_the_marks_and_the_checked_counts_spare_every_node_the_full_check(self):
+        for node in self.start().wait_healthy()["nodes"]:
+            upkeep = node["upkeep"]
+            self.assertEqual((upkeep["reconciles"], upkeep["reconciled_chunks"]), (0, 0), node)
+
+    def test_the_confirmed_count_reveals_a_lost_checked_count(self):
+        cluster = self.start(
+            before_start=lambda cluster: (cluster.dir / "n2/data/shards.checked").unlink())
+        cluster.expect_log("the data directory was reverted or replaced", 2)
+
+    def test_the_marks_reveal_a_rolled_back_drive(self):
+        def roll_back(cluster):
+            shutil.rmtree(cluster.dir / "n2/data/drives")
+            (cluster.base / "outdated").rename(cluster.dir / "n2/data/drives")
+
+        cluster = self.start(before_start=roll_back)
+        cluster.expect_log("detected a rolled-back drive", 2)
+        cluster.wait_for_repair(1)
+        cluster.wait_healthy()
+        cluster.kill(1)
+        golden.ledger_of(cluster.manifest["objects"]).verify(cluster.boto3(3), "without n1")
 
 
 class Membership(unittest.TestCase):
