@@ -1,15 +1,20 @@
 #!/usr/bin/env python3
 """This build opens one machine with three drives as release 0.2.0 stored it, and then tolerates the
 loss of any drive without manual steps. It also restores a machine that 130ee9f stored, and opens
-one with pools and encrypted key files that c78174e5 stored."""
+one with pools and encrypted key files that c78174e5 stored, and one with a recovery secret and
+single sign-on that 3e47e8f2 stored."""
 import hashlib
+import os
 import shutil
 import subprocess
 import time
 import unittest
+from unittest import mock
 
 import golden
+import golden_secured
 import harness
+import keyrings
 from disks import Disk
 from iam_clients import client
 from observe import only_a_drive_may_fail
@@ -17,6 +22,11 @@ from pool_fixtures import label_of, wait_for_pools
 from sigv4 import EMPTY, Raw, Signer
 
 STORED_LEVEL = 5
+
+
+def lose_metadata(machine):
+    for copy in [machine.points[0] / "data/meta", *machine.root.glob("mnt/*/metadata/copy")]:
+        shutil.rmtree(copy)
 
 
 class MachineTest(unittest.TestCase):
@@ -99,25 +109,21 @@ class RecoveredMachine(MachineTest):
     def command(self, *words):
         return self.machine.run(*words, "--config", self.machine.config).stdout
 
-    def lose_metadata(self):
-        for copy in [self.meta, *self.machine.root.glob("mnt/*/metadata/copy")]:
-            shutil.rmtree(copy)
-
     def assert_rejected(self, snapshot, message):
-        self.lose_metadata()
+        lose_metadata(self.machine)
         shutil.copytree(self.machine.root / snapshot, self.meta)
         self.assertFalse(self.machine.try_start())
         self.machine.expect_log(message)
 
     def test_the_encrypted_journal_restores_changes_after_the_checkpoint(self):
-        self.lose_metadata()
+        lose_metadata(self.machine)
         for fragment in harness.find_files(self.machine.root / "mnt", "psj1-*.0"):
             fragment.unlink()  # so that the restore needs parity
         self.command("meta", "restore", "--from-drives", "--yes")
         self.start_and_verify("after a restore from the drives")
 
     def test_the_backup_restores_the_objects_of_its_time(self):
-        self.lose_metadata()
+        lose_metadata(self.machine)
         self.command("meta", "restore", self.machine.root / "backup", "--yes")
         self.ledger = golden.ledger_of(self.manifest["backup"])
         self.start_and_verify("after the restore of the backup")
@@ -143,13 +149,11 @@ def has_all_shards(placement):
     return all(each["state"] in ("ok", "empty") for each in placement["chunks"][0]["shards"])
 
 
-class PooledMachine(unittest.TestCase):
-    """Stored by `golden.py pooled`. Its last three drives are in the pool hdd."""
-
-    def setUp(self):
-        self.machine = golden.GoldenMachine(drives=6)
+class EncryptedKeysTest(unittest.TestCase):
+    def unpack(self, archive, drives):
+        self.machine = golden.GoldenMachine(drives)
         self.addCleanup(self.machine.close)
-        self.manifest = golden.unpack("machine_c78174e5.tar.xz", self.machine.root)
+        self.manifest = golden.unpack(archive, self.machine.root)
         self.ledger = golden.ledger_of(self.manifest["objects"])
 
     def start(self):
@@ -159,6 +163,18 @@ class PooledMachine(unittest.TestCase):
     def check_secrets_and_objects(self):
         """The user's secret is sealed, with a key from an encrypted file."""
         self.ledger.verify(client(self.machine, "s3", self.manifest["user"]))
+
+    def check_encrypted_ca_key(self):
+        file = self.machine.points[1] / "metadata/node/ca.key"
+        key = self.machine.run("cert", "decrypt", file).stdout
+        self.assertEqual(hashlib.sha256(key.encode()).hexdigest(), self.manifest["ca_key"])
+
+
+class PooledMachine(EncryptedKeysTest):
+    """Stored by `golden.py pooled`. Its last three drives are in the pool hdd."""
+
+    def setUp(self):
+        self.unpack("machine_c78174e5.tar.xz", drives=6)
 
     def check_pools(self):
         wait_for_pools(self.machine, default=3, hdd=3)
@@ -209,11 +225,75 @@ class PooledMachine(unittest.TestCase):
         self.assertEqual(golden.plaintext_key_files(machine), [])
         for point in (machine.points[0], machine.points[-1]):
             machine.exchange(point, Disk(machine.root)).discard()
-        key = machine.run("cert", "decrypt", machine.points[1] / "metadata/node/ca.key").stdout
-        self.assertEqual(hashlib.sha256(key.encode()).hexdigest(), self.manifest["ca_key"])
+        self.check_encrypted_ca_key()
         self.start()
         self.check_secrets_and_objects()
         self.check_pools()
+
+
+class SecuredMachine(EncryptedKeysTest):
+    """Stored by `golden_secured.py`. Each test of a key deletes its other sources."""
+
+    def setUp(self):
+        self.unpack("machine_3e47e8f2.tar.xz", drives=3)
+
+    def delete(self, *names):
+        for name in names:
+            files = harness.find_files(self.machine.root / "mnt", name)
+            self.assertTrue(files, name)
+            for file in files:
+                file.unlink()
+
+    def supply_secret(self):
+        variables = {"PREDASTORE_RECOVERY_SECRET_FILE": str(self.machine.root / "secret")}
+        self.enterContext(mock.patch.dict(os.environ, variables))
+
+    def read_as(self, name):
+        s3 = client(self.machine, "s3", self.manifest["keys"][name])
+        return keyrings.outcome(s3.get_object, Bucket=golden.BUCKET, Key="encrypted")
+
+    def test_the_secret_opens_the_drive_key_after_the_loss_of_the_first_disk(self):
+        machine = self.machine
+        machine.exchange(machine.points[0], Disk(machine.root)).discard()
+        self.delete("recovery.kit")
+        self.assertEqual(golden.plaintext_key_files(machine), [])
+        self.assertFalse(machine.try_start())
+        machine.expect_log("PREDASTORE_RECOVERY_SECRET_FILE")
+        self.supply_secret()
+        self.check_encrypted_ca_key()
+        self.start()
+        self.check_secrets_and_objects()
+
+    def test_the_kit_in_the_metadata_restores_lost_keys(self):
+        self.delete("keyring", "secrets.seal", "recovery.kit")
+        self.supply_secret()
+        self.start()
+        self.check_secrets_and_objects()
+
+    def test_the_kit_files_restore_lost_keys_for_a_backup_without_a_kit(self):
+        machine = self.machine
+        self.delete("keyring", "secrets.seal")
+        lose_metadata(machine)
+        self.supply_secret()
+        machine.run("meta", "restore", machine.root / "backup", "--yes", "--config", machine.config)
+        self.start()
+        self.check_secrets_and_objects()
+
+    def test_the_keys_of_people_work_only_for_the_period_after_a_successful_sign_in(self):
+        self.start()
+        ann = self.manifest["ann"]
+        self.assertLessEqual(ann.items(), self.machine.report("user show ann")["person"].items())
+        has_expired = time.time() * 1000 >= ann["keys_end_ms"]
+        self.assertEqual(self.read_as("ann")[0], 403 if has_expired else 200)
+        self.assertIn("must sign in", self.read_as("bob")[1])
+
+    def test_people_sign_in_to_their_stored_users_and_groups(self):
+        provider = self.enterContext(golden_secured.Provider())
+        self.start()
+        for name in ("ann", "bob"):
+            self.assertEqual(provider.admit(f"subject-of-{name}", "other").user.get("name"), name)
+            self.assertEqual(self.read_as(name), (200, ""))
+        self.assertFalse(provider.admit("subject-of-ann", "ann", "guests").user)
 
 
 if __name__ == "__main__":
