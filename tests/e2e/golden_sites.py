@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Two stored sites: the second is a standby of the first, and a destination of its replication.
-The first also has a change feed and a webhook.
+The first also has a change feed and a webhook. From 3e47e8f2 on, each has a snapshot from before
+the second round of changes.
 
 As a program, stores new ones using the build in PREDASTORE_BUILD:  golden_sites.py ARCHIVE
 """
@@ -21,6 +22,7 @@ from notification_lab import Receiver, add_target, put_rules, rule
 from replication_pair import Pair
 from s3_store import Store
 from standby_lab import Site, Standby, now_ms
+from test_site_rollback import RestorableSite
 
 ROOT = golden.MACHINE_ROOT
 PORTS = {"first": golden.S3_PORT, "second": golden.S3_PORT + 40}
@@ -28,6 +30,7 @@ PLAIN, VERSIONED, PUSHED = "plain", "versioned", "pushed"
 INLINE, SHARDED = 100, 140_000
 ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
 WATCHED, SKIPPING, ONCE_SKIPPING = "watched", "skipping", "once-skipping"
+FORKED = "forked"
 WEBHOOK_PORT, WEBHOOK_TOKEN = golden.S3_PORT + 80, "Bearer golden"
 SECRET = b"k" * 32
 SSE_C = {
@@ -51,7 +54,7 @@ def enter_root() -> None:
     ROOT.mkdir()
 
 
-class NewSite(Site):
+class NewSite(RestorableSite):
     certificate_days = golden.CENTURY_DAYS  # The other site stores the certificate.
 
     def __init__(self, name: str) -> None:
@@ -64,14 +67,14 @@ class NewSite(Site):
             super().__init__()
 
 
-class StoredSite(Site):
+class StoredSite(RestorableSite):
     """Starts a site that is unpacked in ROOT."""
 
     def __init__(self, name: str, from_drives: bool = False) -> None:
         self.nodes, self.tls, self.s3_port = 1, True, PORTS[name]
         self.base = ROOT / name
         self.dir = self.base / "cluster"
-        golden.extend_certificates(self.dir, self.ca_dir)
+        golden.extend_certificates(self.base, self.ca_dir)
         if from_drives:
             shutil.rmtree(self.dir / "n1/data/meta")
             self.run("meta", "restore", "--from-drives", "--config", self.config(1), "--yes")
@@ -127,11 +130,15 @@ def skip_versions(source: Store, standby: Standby) -> dict[str, str]:
     return ids[SKIPPING]
 
 
+def create_bucket_with_feed(site: Site, bucket: str) -> None:
+    site.store().create_bucket(bucket)
+    site.query("bucket", "set", bucket, "--keep-changes", f"{golden.CENTURY_DAYS}d")
+
+
 def queue_events(site: Site) -> dict[str, object]:
     """One event is delivered, and three are pending. Returns a token from before those three."""
     store = site.store()
-    store.create_bucket(WATCHED)
-    site.query("bucket", "set", WATCHED, "--keep-changes", f"{golden.CENTURY_DAYS}d")
+    create_bucket_with_feed(site, WATCHED)
     token_file, secret_file = ROOT / "token", ROOT / "secret"
     token_file.write_text(WEBHOOK_TOKEN)
     secret_file.write_bytes(b"whsec_" + base64.b64encode(SECRET))
@@ -151,6 +158,20 @@ def queue_events(site: Site) -> dict[str, object]:
         store.put(WATCHED, key, b"data")
     store.delete(WATCHED, "deleted.jpg")
     return {"token": token, "changes": changes(store, WATCHED, token=token)["changes"]}
+
+
+def take_snapshots(first: NewSite, second: NewSite) -> dict[str, str]:
+    """Returns feed tokens from before and after the snapshot of the first site."""
+
+    def token_after(key: str) -> str:
+        first.store().put(FORKED, key, b"data")
+        return str(changes(first.store(), FORKED)["token"])
+
+    create_bucket_with_feed(first, FORKED)
+    common = token_after("common")
+    first.take_snapshot()
+    second.take_snapshot()
+    return {"common": common, "undone": token_after("undone")}
 
 
 def store_sites(archive: str) -> None:
@@ -173,9 +194,14 @@ def store_sites(archive: str) -> None:
         for name in ("one", "two"):
             write_round(source, name)
             rounds[name] = {"complete_until_ms": standby.catch_up(), "contents": contents(source)}
+            if name == "one":
+                manifest["tokens"] = take_snapshots(first, second)
         pair.assert_equal()
         retained = standby.query("deleted", PLAIN)["versions"]
         second.stop()
+        first.stop()  # The standby's position is then in a branch that has ended.
+        first.start_all()
+        wait_for_recovery_point(first.expect_status)
         started_ms = now_ms()
         write_round(source, "three")
         rounds["three"] = {"started_ms": started_ms, "contents": contents(source)}

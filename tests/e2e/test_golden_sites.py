@@ -13,8 +13,9 @@ import disks
 import golden
 import golden_sites
 import harness
-from feed_clients import changes, keys_of
+from feed_clients import changes, keys_of, request_changes
 from golden_sites import (
+    FORKED,
     ONCE_SKIPPING,
     PLAIN,
     PUSHED,
@@ -130,6 +131,43 @@ class FirstSite(SitesTest):
     def test_the_plaintext_journal_restores_changes_after_the_checkpoint(self) -> None:
         first = self.site(StoredSite, name="first", from_drives=True)
         self.assertEqual(contents(first.store()), self.rounds["three"]["contents"])
+
+
+class Level23Sites(ReleasedSites):
+    """Both copies pause unless the other site's timeline contains their stored position."""
+
+    archive = "sites_3e47e8f2.tar.xz"
+
+    def test_the_standby_pauses_after_a_rollback_of_its_source(self) -> None:
+        self.second.stop()
+        first = self.site(StoredSite, name="first")
+        first.roll_back()
+        for name in ("a", "b"):  # A shorter feed would reveal the rollback without the position.
+            golden_sites.write_round(first.store(), name)
+        self.second.start_all()
+        self.standby.wait("the standby pauses", lambda status: status["source_rolled_back"])
+        self.assertEqual(contents(self.copy), self.rounds["two"]["contents"])
+
+    def test_replication_pauses_after_a_rollback_of_its_destination(self) -> None:
+        self.second.roll_back()
+        pair = Pair(self.site(StoredSite, name="first"), self.second.store(), PUSHED, exists=True)
+        pair.wait("the destination was restored", state="paused")
+
+
+class Level23FirstSite(FirstSite):
+    archive = Level23Sites.archive
+
+    def test_a_rollback_expires_only_the_token_of_an_undone_change(self) -> None:
+        site, tokens = self.site(StoredSite, name="first"), self.manifest["tokens"]
+        self.assertEqual({token[:2] for token in tokens.values()}, {"02"})
+        store = site.store()
+        self.assertEqual(keys_of(changes(store, FORKED, token=tokens["undone"])), [])
+        site.roll_back()
+        keys = ["reuses-the-sequence-number", "next"]
+        for key in keys:
+            store.put(FORKED, key, b"data")
+        self.assertEqual(request_changes(store, FORKED, token=tokens["undone"]).status, 410)
+        self.assertEqual(keys_of(changes(store, FORKED, token=tokens["common"])), keys)
 
 
 if __name__ == "__main__":
