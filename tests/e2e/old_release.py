@@ -47,9 +47,9 @@ def prepare_libraries(source):
 
 
 def configure(source, tree):
-    """Releases up to 0.7.0 were built with gcc, whichever compiler CC and CXX select now."""
-    subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
-                    "-DPREDASTORE_TESTS=OFF", "-DCMAKE_C_COMPILER=gcc", "-DCMAKE_CXX_COMPILER=g++",
+    """Each commit selects its own compiler: gcc up to 0.7.0."""
+    subprocess.run(["env", "-u", "CXX", "cmake", "-S", source, "-B", tree, "-G", "Ninja",
+                    "-DPREDASTORE_UNITY=ON", "-DPREDASTORE_TESTS=OFF",
                     *prepare_libraries(source)], check=True, stdout=subprocess.DEVNULL)
 
 
