@@ -44,10 +44,16 @@ BOOST = Library(
     "404df4b4072fc7f2d4483d4fc2d61ff6f554dd80c9a812652684d5952e881c91",
     "pool/main/b/boost1.83/boost1.83_1.83.0.orig.tar.xz")
 NGTCP2 = Library(
-    "ngtcp2", "1.24.0", "MIT",
-    "https://github.com/ngtcp2/ngtcp2/releases/download/v1.24.0/ngtcp2-1.24.0.tar.xz",
-    "7fa5ec2be0f0cbed8bc4ec89c0787dfa9d8ce678f1ed9477c52f30eb1a591207",
-    "pool/main/n/ngtcp2/ngtcp2_1.24.0.orig.tar.xz")
+    "ngtcp2", "1.25.0", "MIT",
+    "https://github.com/ngtcp2/ngtcp2/releases/download/v1.25.0/ngtcp2-1.25.0.tar.xz",
+    "2a34d2484ba17847a5d11965704e9dd0fac4c6d8efc75ffe1ec7de66d8c6b6fb",
+    "pool/main/n/ngtcp2/ngtcp2_1.25.0.orig.tar.xz")
+# For machines that reach only a Debian mirror, while Debian has not packaged the version above.
+NGTCP2_OF_DEBIAN = dataclasses.replace(
+    NGTCP2, version="1.24.0", pinned=False,
+    source="https://github.com/ngtcp2/ngtcp2/releases/download/v1.24.0/ngtcp2-1.24.0.tar.xz",
+    sha256="7fa5ec2be0f0cbed8bc4ec89c0787dfa9d8ce678f1ed9477c52f30eb1a591207",
+    pool_file="pool/main/n/ngtcp2/ngtcp2_1.24.0.orig.tar.xz")
 # The checksum is that of conda-forge's package for x86-64. Elsewhere, only the version is pinned.
 ROCKSDB = Library(
     "rocksdb", "9.11.2", "Apache-2.0",
@@ -141,18 +147,25 @@ def find_in_testing(library: Library, work: Path) -> Library:
                                sha256=sha256, pool_file=pool_file, pinned=False)
 
 
-def download_pinned_or_current(library: Library, file: Path) -> Library:
-    """Debian's archive drops superseded files, and some machines reach no other server."""
-    try:
-        download(library, file)
-        return library
-    except InstallError as error:
-        notice(f"failed to download {library.name} {library.version}: {error}")
-    current = find_in_testing(library, file.parent)
-    download(current, file)
-    notice(f"using {current.name} {current.version} from Debian testing. scripts/release rejects "
-           "it: update the pin in tools/install_libraries.py")
-    return current
+def download_pinned_or_current(library: Library, file: Path, *substitutes: Library) -> Library:
+    """Debian's archive has only one version, and some machines reach no other server."""
+    errors = []
+    for used in (library, *substitutes):
+        try:
+            download(used, file)
+            break
+        except InstallError as error:
+            errors.append(f"failed to download {used.name} {used.version}: {error}")
+    else:
+        notice("\n".join(errors))
+        used = find_in_testing(library, file.parent)
+        download(used, file)
+    if errors:
+        for cause in re.findall(r"(?m)^E: (Failed to fetch .*)", errors[0]):
+            notice(cause)
+        notice(f"failed to download {library.source}, so builds use Debian's {used.name} "
+               f"{used.version}. scripts/release rejects it. To retry, delete the directory above")
+    return used
 
 
 def compiler_flags(work: Path) -> list[str]:
@@ -189,7 +202,7 @@ def build_boost(triplet: str, work: Path) -> Library:
 
 
 def build_ngtcp2(triplet: str, work: Path) -> Library:
-    used = download_pinned_or_current(NGTCP2, work / "source")
+    used = download_pinned_or_current(NGTCP2, work / "source", NGTCP2_OF_DEBIAN)
     run("tar", "--extract", "--file=source", "--no-same-owner", "--strip-components=1", cwd=work)
     run("cmake", "-S", work, "-B", work / "build", "-GNinja", "-DCMAKE_BUILD_TYPE=None",
         "-DCMAKE_SYSTEM_NAME=Linux", f"-DCMAKE_C_COMPILER={triplet}-gcc",

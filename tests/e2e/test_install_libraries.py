@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Pinned libraries: checksums, fallbacks and atomic installation, with a mirror in a directory."""
 import concurrent.futures
+import dataclasses
 import hashlib
 import json
 import os
@@ -27,12 +28,13 @@ class Installation(unittest.TestCase):
         self.library = install_libraries.Library(
             "small", "1.0", "MIT", f"copy:{self.base}/upstream",
             hashlib.sha256(b"pinned").hexdigest(), "mirrored")
-        self.prefix, self.builds = self.library.prefix("any"), 0
+        self.prefix, self.builds, self.substitutes = self.library.prefix("any"), 0, []
 
     def recipe(self, _triplet, work):
         self.builds += 1
         (work / "out").mkdir()
-        return install_libraries.download_pinned_or_current(self.library, work / "out/file")
+        return install_libraries.download_pinned_or_current(self.library, work / "out/file",
+                                                            *self.substitutes)
 
     def install(self):
         install_libraries.install(self.library, "any", self.recipe)
@@ -50,6 +52,15 @@ class Installation(unittest.TestCase):
         self.assertEqual(list(self.prefix.parent.iterdir()), [])
         (self.base / "upstream").write_text("pinned")
         self.assertEqual(self.install(), "pinned")
+
+    def test_a_substitute_needs_no_index_and_is_recorded_as_not_pinned(self):
+        (self.base / "older").write_text("older")
+        self.substitutes = [dataclasses.replace(
+            self.library, version="0.9", sha256=hashlib.sha256(b"older").hexdigest(),
+            pool_file="older", pinned=False)]
+        self.assertEqual(self.install(), "older")
+        manifest = json.loads((self.prefix / "manifest.json").read_text())
+        self.assertEqual((manifest["version"], manifest["pinned"]), ("0.9", False))
 
     def test_an_unsigned_source_index_is_rejected(self):
         (self.base / "dists/testing").mkdir(parents=True)
