@@ -1,4 +1,4 @@
-# Runs all tiers with new seeds. A failed part prints its seed and the command that repeats it.
+# Runs what CI omits, with new seeds. A failed part prints its seed and the command that repeats it.
 name: Nightly
 
 on:
@@ -14,7 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1/6, 2/6, 3/6, 4/6, 5/6, 6/6]
+        part: [1/3, 2/3, 3/3]
     uses: ./.github/workflows/test.yml
     with:
       soak_part: ${{ matrix.part }}
+
+  platforms:
+    uses: ./.github/workflows/test.yml
+    with:
+      platforms: true

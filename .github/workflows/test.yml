@@ -10,8 +10,11 @@ on:
         description: Run the whole extended tier, without a deadline
         type: boolean
       soak_part:
-        description: Run this part of the soak instead, as K/N
+        description: Run this part of the nightly jobs instead, as K/N
         type: string
+      platforms:
+        description: Run the builds for other platforms whose paths changed in the last three days instead
+        type: boolean
 
 permissions:
   contents: read
@@ -38,7 +41,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the linter and the upgrade tests need earlier commits
+          fetch-depth: 0 # the linter, the selection of jobs and the upgrade tests need earlier commits
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
@@ -49,18 +52,20 @@ jobs:
           path: /var/cache/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
-      - if: ${{ !inputs.extended && !inputs.soak_part }}
+      - if: ${{ !inputs.extended && !inputs.soak_part && !inputs.platforms }}
         run: .ci/run
       - if: inputs.extended
         run: scripts/test required extended
         env:
           PREDASTORE_STRICT_SKIPS: 1
       - if: inputs.soak_part
-        run: scripts/soak --part "$SOAK_PART"
+        run: scripts/soak --part "$SOAK_PART" basic extended seeded
         env:
           SOAK_PART: ${{ inputs.soak_part }}
+      - if: inputs.platforms
+        run: scripts/soak --since 72h long/container long/kubernetes long/new_debian long/other_packages long/workflow
       # actions/cache would discard the compiled files if a test fails.
-      - if: ${{ !cancelled() && !inputs.soak_part }}
+      - if: ${{ !cancelled() && !inputs.soak_part && !inputs.platforms }}
         uses: actions/cache/save@v4
         with:
           path: /var/cache/ccache

@@ -2,6 +2,7 @@
 """The job runner of scripts/test and scripts/soak, in a small repository with its own manifest."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -13,17 +14,13 @@ import unittest.mock
 import harness
 
 sys.path.insert(0, str(harness.ROOT / "tools"))
-from ci import privileges, rotation, stalls  # noqa: E402
-from ci.manifest import Job  # noqa: E402
+from ci import privileges, stalls  # noqa: E402
 
 MANIFEST = """
 [settings]
-required_cpu_minutes_max = 1
 quick = []
 [kinds.sample]
 command = "echo {subject} $TEST_SEED >>build/ran"
-seconds = 0.1
-cpu = 0
 paths = ["tests/jobs.toml"]
 """
 SAMPLE = """
@@ -49,6 +46,7 @@ class PipelineTest(unittest.TestCase):
         self.declare("")
         self.git("init", "--quiet")
         self.commit()
+        self.write("tools/lint_base.txt", "HEAD")
 
     def git(self, *words):
         subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *words],
@@ -64,8 +62,12 @@ class PipelineTest(unittest.TestCase):
         path.write_text(text)
         return path
 
-    def declare(self, jobs):
+    def declare(self, jobs, **seconds):
+        """Jobs are recorded with one second, unless `seconds` has another time."""
         self.write("tests/jobs.toml", MANIFEST + textwrap.dedent(jobs))
+        self.write("tests/times.txt", "".join(
+            f"{kind}/{name} {seconds.get(name, 1)} 0\n"
+            for kind in ("sample", "unit") for name in set(re.findall(r"\w+", jobs))))
 
     def start(self, *words, prefix=()):
         return subprocess.Popen([*prefix, sys.executable, "-B", "-m", "ci.pipeline", *words],
@@ -223,7 +225,6 @@ class ManifestChecks(PipelineTest):
             "[required.sample.a]\nfiles = ['gone.py']": "test files do not exist",
             "[required.sample.a]\nneeds = ['build']": "not a step",
             "[required.sample.a]\nleaves = { x = 'sample/b' }": "not another job",
-            "[required.sample.a]\ncpu = 120": "2.0 CPU minutes, above their limit of 1",
             "[required.sample.a": "Expected",
         }.items():
             with self.subTest(entry):
@@ -248,19 +249,17 @@ class Scheduling(PipelineTest):
         [required.sample.first]
         [extended.sample.second]
         [extended.sample.long]
-        seconds = 3600
         [soak.sample.third]
     """
 
     def test_extended_jobs_run_if_they_fit_and_the_others_are_named(self):
-        self.declare(self.TIERS)
+        self.declare(self.TIERS, long=3600)
         self.script("test", "--minutes", "30")
         self.assertEqual(self.ran(), [("first", "1"), ("second", "1")])
         self.assertIn("not run (out of time):\n  sample/long\n", self.output)
-        self.assertRegex(self.output, r"not run \(soak tier.*\n  sample/third\n")
 
     def test_the_deadline_does_not_apply_to_required_jobs(self):
-        self.declare(self.TIERS)
+        self.declare(self.TIERS, long=3600)
         self.script("test", "--minutes", "0.00001")
         self.assertEqual(self.names(), ["first"])
 
@@ -281,7 +280,7 @@ class Scheduling(PipelineTest):
     def test_the_deadline_stops_a_build_but_does_not_hide_a_failure(self):
         self.declare("""
             [steps]
-            build = { cpu = 0, lane = "compiler", command = "sleep 1000" }
+            build = { lane = "compiler", command = "sleep 1000" }
             [extended.sample]
             a = { needs = ["build"] }
             b = { command = "sleep 16; exit 1" }
@@ -292,7 +291,7 @@ class Scheduling(PipelineTest):
     def test_a_failed_step_fails_the_run_and_only_its_jobs_are_omitted(self):
         self.declare("""
             [steps]
-            build = { cpu = 0, lane = "compiler", command = "nice >>build/nice; {subject}" }
+            build = { lane = "compiler", command = "nice >>build/nice; {subject}" }
             [required.sample]
             a = { needs = ["build/false"] }
             b = { needs = ["build/true"] }
@@ -306,17 +305,16 @@ class Scheduling(PipelineTest):
     def test_short_unit_tests_compile_in_one_step(self):
         self.declare("""
             [steps]
-            build = { cpu = 0, lane = "compiler", command = "echo {subject} >>build/ran" }
+            build = { lane = "compiler", command = "echo {subject} >>build/ran" }
             [kinds.unit]
             command = "true"
-            cpu = 0
             paths = ["tests/jobs.toml"]
             needs = ["build/{subject}"]
             [required.unit]
-            a = { seconds = 1 }
-            b = { seconds = 1 }
-            long = { seconds = 100 }
-        """)
+            a = {}
+            b = {}
+            long = {}
+        """, long=100)
         self.script("test", "--all")
         self.assertEqual(self.ran(), [("long",), ("a", "b")])
 
@@ -346,7 +344,7 @@ class Scheduling(PipelineTest):
         self.script("test", "--all")
 
     def test_repeat_runs_a_job_again_after_one_round_without_load(self):
-        self.declare(self.TIERS)
+        self.declare(self.TIERS, long=3600)
         self.script("test", "--repeat", "2", "sample/second")
         self.assertEqual(self.names(), ["second"] * 3)
 
@@ -359,7 +357,7 @@ class BasicTier(PipelineTest):
         (self.root / "build").chmod(0o777)
 
     def test_by_default_only_the_basic_tier_runs(self):
-        self.declare(Scheduling.TIERS + "[basic.sample.zero]")
+        self.declare(Scheduling.TIERS + "[basic.sample.zero]", long=3600)
         self.script("test")
         self.assertEqual(self.ran(), [("zero", "1")])
         self.assertRegex(self.output, r"\n1 passed, 0 failed, 0 skipped\n.*adds 1 required.*\n\Z")
@@ -381,7 +379,7 @@ class BasicTier(PipelineTest):
     def test_all_targets_compile_in_one_step_before_the_first_job(self):
         self.declare("""
             [steps]
-            build = { cpu = 0, lane = "compiler", command = "sleep 1; echo {subject} >>build/ran" }
+            build = { lane = "compiler", command = "sleep 1; echo {subject} >>build/ran" }
             [basic.sample]
             a = { needs = ["build/x"] }
             b = { needs = ["build/y"] }
@@ -394,7 +392,6 @@ class BasicTier(PipelineTest):
     def test_an_installer_can_ask_an_ordinary_user_for_a_password(self):
         self.declare("""
             [steps.install]
-            cpu = 0
             lane = "installer"
             command = "test -s build/ran || head -n 1 /dev/tty >build/ran"
             [basic.sample]
@@ -443,40 +440,90 @@ class Stalls(PipelineTest):
         self.assertEqual(stalls.process_status(server.pid)["State"], "T (stopped)")
 
 
-class Rotation(PipelineTest):
-    def order(self, changes, commit_count=0, seconds=1000):
-        jobs = [Job(name, "", cpu=200, seconds=100, paths=[f"src/{name}"]) for name in "abcd"]
-        history = rotation.History(commit_count, changes)
-        return "".join(job.name for job in rotation.order_jobs(jobs, history, seconds, cores=2))
-
-    def test_every_job_leads_the_rotation_in_turn(self):
-        self.assertEqual([self.order([], count) for count in range(5)],
-                         ["abcd", "bcda", "cdab", "dabc", "abcd"])
-
-    def test_the_newest_change_comes_first(self):
-        self.assertEqual(self.order([["src/d/x.cc"], ["src/bb/x.cc"], ["src/c/y/z.h"]]), "dcab")
-
-    def test_changed_jobs_leave_time_for_the_rotation(self):
-        changes = [["src/d/x"], ["src/c/x"]]
-        self.assertEqual(self.order(changes, seconds=rotation.ROTATION_SECONDS + 150), "dabc")
-
-    def test_commits_and_the_working_tree_select_the_order(self):
-        self.declare("".join(f"[extended.sample.{name}]\nalone = true\npaths = ['{name}']\n"
-                             for name in "abc"))
+class Selection(PipelineTest):
+    def setUp(self):
+        super().setUp()
+        self.declare("[required.sample.always]\n" + "".join(
+            f"[extended.sample.{name}]\nalone = true\npaths = ['{name}']\nfiles = ['{name}/test']\n"
+            for name in "abc"), a=3, b=2)
         for name in "abc":
-            self.write(f"{name}/file", "")
+            self.write(f"{name}/test", "")
         self.commit()
-        self.write("b/file", "changed")
+        self.git("tag", "passed")
+        self.write("tools/lint_base.txt", "# A comment.\npassed\n")
+
+    def test_no_extended_job_runs_without_a_change_to_its_paths(self):
+        self.write("ab/file", "")
+        self.script("test", "--all")
+        self.assertEqual(self.names(), ["always"])
+        self.assertNotIn("not run", self.output)
+
+    def test_a_change_counts_after_any_number_of_later_commits(self):
+        self.write("b/file", "")
+        for _ in range(60):
+            self.commit()
+        self.write("c/uncommitted", "")
+        self.script("test", "--all")
+        self.assertEqual(self.names(), ["always", "c", "b"])
+        self.script("test", "--all", "--since", "HEAD")
+        self.assertEqual(self.names(), ["always", "c"])
+
+    def test_a_job_whose_own_test_changed_precedes_shorter_ones(self):
+        self.write("a/test", "changed")
+        self.write("b/file", "")
+        self.script("test", "--all")
+        self.assertEqual(self.names(), ["always", "a", "b"])
+
+    def test_all_jobs_run_if_the_clone_lacks_the_base(self):
+        self.write("tools/lint_base.txt", "1" * 40)
+        self.script("test", "--all")
+        self.assertCountEqual(self.names(), ["always", "a", "b", "c"])
+        self.script("test", "--all", "--since", "1" * 40, code=2)
+
+    def test_since_narrows_a_selection(self):
+        for program in ("test", "soak"):
+            self.script(program, "--since", "passed", "extended")
+            self.assertEqual(self.names(), [])
+        self.write("b/file", "")
+        for program in ("test", "soak"):
+            self.script(program, "--since", "passed", "extended")
+            self.assertEqual(self.names(), ["b"])
+
+    def test_since_accepts_hours(self):
+        self.script("soak", "--since", "25h", "extended")
+        self.assertCountEqual(self.names(), ["a", "b", "c"])
+        with unittest.mock.patch.dict(os.environ, GIT_COMMITTER_DATE="2020-01-01T00:00:00Z"):
+            self.commit()
+        self.write("b/file", "")
         self.commit()
-        self.write("c/new", "")
-        for since in ([], ["--since", "HEAD~"]):
-            self.script("test", "--minutes", "30", *since)
-            self.assertEqual(self.names(), ["c", "b", "a"])
+        self.script("soak", "--since", "25h", "extended")
+        self.assertEqual(self.names(), ["b"])
+
+    def test_the_seeded_jobs_of_all_tiers_can_be_selected(self):
+        self.declare("[required.sample]\na = { seeded = true }\nb = {}\n"
+                     "[soak.sample]\nc = { seeded = true }")
+        self.script("soak", "seeded")
+        self.assertCountEqual(self.names(), ["a", "c"])
+
+
+class Times(PipelineTest):
+    def test_only_passed_jobs_are_recorded_and_removed_ones_are_dropped(self):
+        self.declare("[required.sample]\nnew = { command = 'sleep 2' }\n"
+                     "failing = { command = 'false' }")
+        times = self.write("tests/times.txt", "sample/failing 7 5\r\nsample/removed 1 1\n")
+        self.script("test", "--all", "--record", code=1)
+        self.assertRegex(times.read_text(), r"\A#.*\nsample/failing 7 5\nsample/new \d+ \d+\n\Z")
+        self.assertGreater(int(times.read_text().split()[-2]), 2)
+
+    def test_a_damaged_line_is_named(self):
+        self.write("tests/times.txt", "sample/a 1 1\n<<<<<<< HEAD\n")
+        self.script("test", "--list", code=2)
+        self.assertIn("tests/times.txt:2: ", self.output)
 
 
 class Soak(PipelineTest):
     def test_every_tier_runs_with_a_new_seed_and_is_reported(self):
-        self.declare(Scheduling.TIERS)
+        self.declare(Scheduling.TIERS, long=3600)
         seeds = set()
         for _ in range(2):
             self.script("soak")
@@ -487,7 +534,8 @@ class Soak(PipelineTest):
         self.assertRegex(self.output, r"\npassed  sample/third ")
 
     def test_resume_keeps_the_seed_and_repeats_only_what_did_not_pass(self):
-        self.declare(Scheduling.TIERS + "command = 'echo third $TEST_SEED >>build/ran; test -e ok'")
+        self.declare(Scheduling.TIERS + "command = 'echo third $TEST_SEED >>build/ran; test -e ok'",
+                     long=3600)
         self.script("soak", "--resume", code=2)
         self.script("soak", "--minutes", "30", code=1)
         seed = self.ran()[0][1]
@@ -502,8 +550,7 @@ class Soak(PipelineTest):
         self.assertIn("4 passed, 0 failed", self.output)
 
     def test_the_parts_together_run_each_job_once(self):
-        self.declare("".join(f"[soak.sample.{name}]\nseconds = {seconds}\n"
-                             for name, seconds in zip("abcd", (3, 1, 1, 1), strict=True)))
+        self.declare("".join(f"[soak.sample.{name}]\n" for name in "abcd"), a=3)
         for part, names in (("1/2", ["a"]), ("2/2", ["b", "c", "d"])):
             self.script("soak", "--part", part)
             self.assertCountEqual([name for name, _ in self.ran()], names)
@@ -511,7 +558,7 @@ class Soak(PipelineTest):
             self.script("soak", "--part", part, code=2)
 
     def test_other_runs_do_not_discard_the_results_of_a_seed(self):
-        self.declare(Scheduling.TIERS)
+        self.declare(Scheduling.TIERS, long=3600)
         self.script("soak", "--seed", "5", "--minutes", "30", code=3)
         self.assertIn("scripts/soak --resume --seed 5\n", self.output)
         self.script("soak", "sample/third")

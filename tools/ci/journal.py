@@ -15,8 +15,8 @@ def minutes(seconds: float) -> str:
 
 
 def describe(job: Job, result: Result) -> str:
-    declared = f" (declared {job.seconds}, {job.cpu})" if job.tier else ""
-    times = f"{math.ceil(result.seconds):>5} s, CPU {math.ceil(result.cpu):>4} s{declared}"
+    recorded = f" (recorded {job.seconds}, {job.cpu})" if job.tier else ""
+    times = f"{math.ceil(result.seconds):>5} s, CPU {math.ceil(result.cpu):>4} s{recorded}"
     status = result.status.upper() if result.status == "failed" else result.status
     return f"{status:<8}{job.name:<36}{times if result.seconds else ''}  {result.reason}".rstrip()
 

@@ -8,11 +8,13 @@ import typing
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from ci import times
+
 PATH = "tests/jobs.toml"
 MANDATORY_TIERS = ("basic", "required")
 TIERS = (*MANDATORY_TIERS, "extended", "soak")
 TEST_FILES = ("tests/**/test_*.py", "tests/sim/*.toml", "src/**/*_test.cc", "src/**/*_fuzz.cc")
-TYPE_NAMES: dict[Any, str] = {str: "a string", float: "a number", bool: "true or false",
+TYPE_NAMES: dict[Any, str] = {str: "a string", bool: "true or false",
                               list[str]: "a list of strings", dict[str, str]: "a table of strings"}
 
 
@@ -37,8 +39,8 @@ class Job:
 
     name: str
     command: str
-    cpu: float
-    seconds: float = 0
+    seconds: float = 0  # this and `cpu` are recorded, not declared
+    cpu: float = 0
     tier: str = ""
     paths: list[str] = dataclasses.field(default_factory=list)
     files: list[str] = dataclasses.field(default_factory=list)
@@ -48,6 +50,7 @@ class Job:
     lane: str = ""
     alone: bool = False
     reports: bool = False
+    seeded: bool = False
 
     @property
     def kind(self) -> str:
@@ -75,7 +78,7 @@ def has_type(value: Any, annotation: Any) -> bool:
     if container := typing.get_origin(annotation):
         return isinstance(value, container) and all(
             isinstance(each, str) for each in (value.values() if container is dict else value))
-    return isinstance(value, (int, float) if annotation is float else annotation)
+    return isinstance(value, annotation)
 
 
 def create_job(name: str, defaults: dict[str, Any], entry: dict[str, Any]) -> Job:
@@ -85,15 +88,15 @@ def create_job(name: str, defaults: dict[str, Any], entry: dict[str, Any]) -> Jo
         if isinstance(default, list) and isinstance(entry.get(key), list):
             fields[key] = default + entry[key]
     subject = fields.pop("subject", name.partition("/")[2])
-    types = typing.get_type_hints(Job)
-    for key in fields.keys() | {"command", "cpu"}:
+    types = {key: each for key, each in typing.get_type_hints(Job).items() if each in TYPE_NAMES}
+    for key in fields.keys() | {"command"}:
         if key not in types or key not in fields:
             raise ManifestError(f"{name}: `{key}` is {'missing' if key in types else 'unknown'}")
         if not has_type(fields[key], types[key]):
             raise ManifestError(f"{name}: `{key}` must be {TYPE_NAMES[types[key]]}")
     job = Job(name, **with_subject(fields, subject))
-    if job.tier and (job.seconds <= 0 or job.cpu < 0 or not job.paths):
-        raise ManifestError(f"{name}: a job needs `paths`, and `seconds` above 0")
+    if job.tier and not job.paths:
+        raise ManifestError(f"{name}: a job needs `paths`")
     return job
 
 
@@ -104,8 +107,12 @@ class Manifest:
         if unknown := document.keys() - {"settings", "steps", "kinds", *TIERS}:
             raise ManifestError(f"unknown table `{min(unknown)}`; the tiers are {', '.join(TIERS)}")
         self.settings: dict[str, Any] = document.get("settings", {})
-        if missing := {"required_cpu_minutes_max", "quick"} - self.settings.keys():
-            raise ManifestError(f"[settings] lacks `{min(missing)}`")
+        if "quick" not in self.settings:
+            raise ManifestError("[settings] lacks `quick`")
+        try:
+            self._times = times.load(root)
+        except ValueError as error:
+            raise UsageError(str(error)) from None
         self.jobs: dict[str, Job] = {}
         self.steps: dict[str, Job] = {}
         for tier in TIERS:
@@ -130,7 +137,8 @@ class Manifest:
         return [dataclasses.replace(job, needs=list(subjects)) for job in jobs]
 
     def select(self, patterns: Iterable[str]) -> list[Job]:
-        """A pattern matches the name, kind, tier or test file of a job. None selects all jobs."""
+        """A pattern is `seeded`, or matches the name, kind, tier or test file of a job. None
+        selects all jobs."""
         selected: dict[str, Job] = {}
         for pattern in patterns:
             jobs = [job for job in self.jobs.values() if self._matches(job, pattern)]
@@ -148,11 +156,6 @@ class Manifest:
             yield from self.steps_of(self.steps[name])
             yield self.steps[name]
 
-    def cpu_seconds(self, jobs: list[Job]) -> float:
-        """The declared cost of `jobs` and their steps, with empty caches."""
-        steps = {step.kind: step.cpu for job in jobs for step in self.steps_of(job)}
-        return sum(steps.values()) + sum(job.cpu for job in jobs)
-
     def problems(self) -> Iterator[str]:
         covered: set[pathlib.Path] = set()
         for job in self.jobs.values():
@@ -166,19 +169,15 @@ class Manifest:
                         if other not in self.jobs or other == job.name)
         tests = {path for pattern in TEST_FILES for path in self.root.glob(pattern)}
         for path in sorted(tests - covered):
-            yield f"no job runs {path.relative_to(self.root)}. Add an entry with its cost and paths"
-        minutes = self.cpu_seconds(self.tier(*MANDATORY_TIERS)) / 60
-        if minutes > (limit := self.settings["required_cpu_minutes_max"]):
-            yield (f"the basic and required tiers declare {minutes:.1f} CPU minutes, above their "
-                   f"limit of {limit}. Move a fault scenario to the simulator, or a job that "
-                   "protects neither data nor access to the extended tier. Otherwise raise "
-                   "`required_cpu_minutes_max`")
+            yield f"no job runs {path.relative_to(self.root)}. Add an entry with its paths"
 
     def _matches(self, job: Job, pattern: str) -> bool:
         if pattern.endswith((".py", ".cc", ".toml")):
             return any(path.match(pattern) for each in job.files for path in self.root.glob(each))
         if pattern == "required":
             return job.tier in MANDATORY_TIERS
+        if pattern == "seeded":
+            return job.seeded
         return fnmatch.fnmatchcase(job.name, pattern) or pattern in (job.kind, job.tier)
 
     def _add_jobs(self, tier: str, kind: str, defaults: dict[str, Any] | None,
@@ -191,7 +190,9 @@ class Manifest:
             name = f"{kind}/{key}"
             if name in self.jobs or not isinstance(entry, dict):
                 raise ManifestError(f"{name} must be one table in one tier")
-            self.jobs[name] = create_job(name, defaults, entry | {"tier": tier})
+            seconds, cpu = self._times.get(name, times.UNKNOWN)
+            job = create_job(name, defaults, entry | {"tier": tier})
+            self.jobs[name] = dataclasses.replace(job, seconds=seconds, cpu=cpu)
 
     def _add_steps(self, job: Job, templates: dict[str, Any], dependents: str = "") -> None:
         for name in job.needs:

@@ -16,13 +16,12 @@ import time
 from collections.abc import Iterator
 
 from ci import manifest as manifests
-from ci import privileges, rotation
+from ci import privileges, selection, times
 from ci.journal import Journal, latest_seed, minutes
 from ci.launcher import Launcher
 from ci.manifest import Job, Manifest, ManifestError, UsageError
 from ci.scheduler import Scheduler
 from ci.summary import print_summary
-from ci.verdict import Result
 
 SHORT_JOB_SECONDS = 15
 CORES = len(os.sched_getaffinity(0))
@@ -61,12 +60,19 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
                "Jobs outside the basic tier may need root. See docs/internals/testing.md.")
     parser.add_argument("jobs", nargs="*", metavar="JOB",
                         help="run only these: a job (e2e/heal), a pattern ('*/raft'), a kind "
-                             "(unit), a tier (extended) or a file (tests/e2e/test_heal.py)")
+                             "(unit), a tier (extended), a file (tests/e2e/test_heal.py), or "
+                             "`seeded`")
     parser.add_argument("--list", action="store_true", help="list all or the given jobs")
     parser.add_argument("--seed", type=natural, metavar="N",
                         help="set the first seed of simulations, fuzzers and stalls")
     parser.add_argument("--stalls", action="store_true",
                         help="suspend servers for two seconds at seeded times, to expose races")
+    parser.add_argument("--since", metavar="COMMIT",
+                        help="run only the jobs whose paths changed since COMMIT, or within "
+                             "hours, as in 25h. With --all, this applies to the extended jobs, and "
+                             f"the default is the commit in {selection.BASE}")
+    parser.add_argument("--record", action="store_true",
+                        help=f"write the times of the passed jobs to {times.PATH}")
     if program == "soak":
         parser.add_argument("--resume", action="store_true",
                             help="omit the jobs that passed with this seed (default: the last one)")
@@ -77,17 +83,14 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
         return parser.parse_intermixed_args(arguments)
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--all", action="store_true",
-                      help="run what CI runs, as root: all basic and required jobs, then extended "
-                           f"jobs until minute {ALL_MINUTES}")
+                      help="run what CI runs, as root: all basic and required jobs, then the "
+                           f"extended jobs whose paths changed, until minute {ALL_MINUTES}")
     mode.add_argument("--quick", action="store_true",
                       help="run the basic tests and the style checks")
     mode.add_argument("--repeat", type=natural, metavar="N",
                       help="run each JOB once, then N times while all cores are busy")
     parser.add_argument("--minutes", type=positive, metavar="N",
-                        help="like --all, with extended jobs until minute N")
-    parser.add_argument("--since", metavar="COMMIT",
-                        help="with --all: prefer jobs whose paths changed since COMMIT "
-                             f"(default: in the last {rotation.RECENT_COMMITS} commits)")
+                        help="like --all, with extended jobs until minute N at most")
     options = parser.parse_intermixed_args(arguments)
     if options.all:
         options.minutes = options.minutes or ALL_MINUTES
@@ -97,8 +100,8 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
         parser.error("--repeat needs a job, for example: --repeat 10 e2e/heal")
     if options.jobs and (options.minutes or options.quick):
         parser.error("--all, --minutes and --quick select their own jobs")
-    if options.since and not options.minutes:
-        parser.error("--since needs --all")
+    if options.since and not (options.jobs or options.minutes):
+        parser.error("--since needs --all or a job, for example: --since main extended")
     return options
 
 
@@ -148,7 +151,7 @@ class Run:
         seed = soak_seed(directory, options) if program == "soak" else options.seed or FIXED_SEED
         commit = "unknown"  # in a source archive
         with contextlib.suppress(UsageError):
-            commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
+            commit = selection.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
         self.journal = Journal(directory, seed, commit)
         stalled = manifests.TIERS if options.stalls else ("basic",) if program == "soak" else ()
         self.launcher = Launcher(manifest.root, directory, seed, stalled)
@@ -174,18 +177,17 @@ class Run:
             self.scheduler.run(longest_first(self.jobs))
 
     def run_tiers(self) -> None:
-        history = rotation.load_history(self.manifest.root, self.options.since)
-        for job in self.manifest.tier("soak"):
-            self.journal.record(job, Result("not run", "soak tier; scripts/soak runs it"))
+        extended = self.manifest.tier("extended")
+        changed = selection.changed_jobs(self.manifest.root, extended, self.options.since)
+        print(f"The paths of {len(changed)} of {len(extended)} extended jobs have changed.")
         jobs = self.manifest.tier(*manifests.MANDATORY_TIERS)
+        self.jobs = jobs + changed
         # These programs are built last, and each alone would occupy only one core.
         short = [job for job in jobs if job.kind == "unit" and job.seconds <= SHORT_JOB_SECONDS]
         others = [job for job in jobs if job not in short]
         self.scheduler.run(longest_first(others) + self.manifest.with_common_steps(short))
         print(f"The required tier ended after {minutes(time.monotonic() - self.journal.start)}.")
-        self.scheduler.run(rotation.order_jobs(self.manifest.tier("extended"), history,
-                                               self.deadline - time.monotonic(), CORES),
-                           self.deadline)
+        self.scheduler.run(changed, self.deadline)
 
     def repeat(self) -> None:
         # The load would starve the builds, so a first round without load precedes it.
@@ -207,6 +209,11 @@ class Run:
         self.scheduler.run(sorted(jobs, key=lambda job: manifests.TIERS.index(job.tier)),
                            self.deadline)
 
+    def record_times(self) -> None:
+        measured = {name: (result.seconds, result.cpu)
+                    for name, result in self.journal.results.items() if result.status == "passed"}
+        times.record(self.manifest.root, measured, self.manifest.jobs)
+
     def unfinished(self) -> list[Job]:
         return self.journal.not_passed(self.jobs)
 
@@ -224,23 +231,36 @@ def list_jobs(program: str, manifest: Manifest, options: argparse.Namespace) -> 
         print(f"{job.name:<36}{job.tier:<10}{job.seconds:>8}{job.cpu:>8}")
 
 
+def narrow_selection(program: str, manifest: Manifest, options: argparse.Namespace) -> bool:
+    """Applies --since and --part to the selected jobs. Returns whether any remain."""
+    if options.since and (program == "soak" or options.jobs):
+        jobs = selection.changed_jobs(manifest.root, manifest.select(options.jobs), options.since)
+        options.jobs = [job.name for job in jobs]
+        if not jobs:
+            return False
+    if program == "soak" and options.part:
+        jobs = selection.part_of(manifest.select(options.jobs), *options.part)
+        options.jobs = [job.name for job in jobs]
+    return True
+
+
 def execute(program: str, options: argparse.Namespace) -> int:
     manifest = Manifest(pathlib.Path.cwd())
     if problems := list(manifest.problems()):
         raise ManifestError(f"\n{program}: {manifests.PATH}: ".join(problems))
     if program == "test" and options.quick:
         options.jobs = manifest.settings["quick"]
-    selection = list(options.jobs)
-    if program == "soak" and options.part:
-        options.jobs = [job.name for job in rotation.part_of(manifest.select(selection),
-                                                             *options.part)]
+    patterns = list(options.jobs)
+    if not narrow_selection(program, manifest, options):
+        print(f"{program}: no path of these jobs has changed since {options.since}")
+        return 0
     if options.list:
         list_jobs(program, manifest, options)
         return 0
     is_default = program == "test" and not options.jobs and not options.minutes
     if is_default:
         options.jobs = ["basic"]
-    elif not selection or {"required", "extended", "soak"} & set(selection):
+    elif not patterns or {"required", "extended", "soak", "seeded"} & set(patterns):
         privileges.require_privileges()
     run, is_interrupted = Run(program, manifest, options), False
     try:
@@ -250,12 +270,15 @@ def execute(program: str, options: argparse.Namespace) -> int:
     except KeyboardInterrupt:
         is_interrupted = True
     passed = print_summary(manifest, run.jobs, run.journal, run.launcher, program == "soak")
+    if options.record:
+        run.record_times()
     if is_default:
-        print(f"As root, scripts/test --all adds {len(manifest.tier('required'))} required jobs "
-              f"and up to {len(manifest.tier('extended'))} extended jobs.")
+        print(f"As root, scripts/test --all adds {len(manifest.tier('required'))} required jobs, "
+              "and the extended jobs whose paths changed.")
     if program == "soak" and run.unfinished():
-        selection += ["--part", "{}/{}".format(*options.part)] if options.part else []
-        words = shlex.join(["--resume", "--seed", str(run.journal.seed), *selection])
+        patterns += ["--since", options.since] if options.since else []
+        patterns += ["--part", "{}/{}".format(*options.part)] if options.part else []
+        words = shlex.join(["--resume", "--seed", str(run.journal.seed), *patterns])
         print(f"To run the jobs that have not passed: scripts/soak {words}")
         if passed and not is_interrupted:
             return EXIT_INCOMPLETE
