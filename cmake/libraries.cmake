@@ -153,3 +153,13 @@ if(missing_libraries)
           "Install their development packages, or add their location to CMAKE_PREFIX_PATH. "
           "On Debian 12 and 13, scripts/install_dependencies installs all of them.")
 endif()
+
+# A unit combines files of many folders, so all units get all libraries.
+add_library(predastore_libraries INTERFACE)
+target_link_libraries(predastore_libraries INTERFACE
+  library::rocksdb protobuf::libprotobuf library::boost_url Boost::json fmt::fmt
+  PkgConfig::NGTCP2_GNUTLS PkgConfig::NGTCP2 PkgConfig::GNUTLS OpenSSL::SSL OpenSSL::Crypto
+  PkgConfig::ARGON2 PkgConfig::CJOSE PkgConfig::CURL PkgConfig::GFSHARE PkgConfig::ISAL PkgConfig::LIBZIP PkgConfig::LZ4
+  PkgConfig::URING PkgConfig::XXHASH PkgConfig::ZLIB PkgConfig::ZSTD
+  library::cli11 library::highwayhash library::hiredis library::mpack library::nats library::prometheus-cpp library::pugixml
+  library::rabbitmq library::rdkafka library::snappy library::tomlplusplus Threads::Threads)

@@ -45,9 +45,9 @@ FAULTS = {
         "  if (!is_leader) co_return Result<void>{};\n"
         "  if (!is_leader) {\n    if (now < local_again_at_)",
         "simulator/crashes", "a read of .* ended with NotFound|no order explains"),
-    # Valid C++, but gcc 12 destroys a struct in braces twice if the call is awaited.
     "double_free": Fault(
-        "src/api/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",
+        "src/api/s3/logging/access_log.cc", "  put.body = &body;\n",
+        "  put.body = &body;\n  std::destroy_at(&batch.text);\n",
         "checked/each_operation", "ERROR: AddressSanitizer"),
 }
 BASIC_FAULTS = {"lost_shards", "removed_shard_sync", "stale_read"}

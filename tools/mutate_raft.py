@@ -3,8 +3,8 @@
 
     tools/mutate_raft.py [--check] [--only WORD] [--skip N] [--build DIRECTORY] [--seconds N] [--total-seconds N]
 
-The sources are not touched: a mutated copy of one file is compiled with the command that the build uses and linked in front of the
-library. Needs build/release (ninja) with test_raft built. --check only looks whether every mutation still finds its place; the style job
+The sources are not touched: a mutated copy of one file is compiled with the command that the build uses and linked in place of the
+original. Needs build/release (ninja) with test_raft built. --check only looks whether every mutation still finds its place; the style job
 runs that. Ends with 1 when a mutation lives that is not marked as harmless.
 """
 import argparse
@@ -206,15 +206,21 @@ class Builder:
         self.build = build
         commands = subprocess.run(["ninja", "-C", build, "-t", "commands", "test_raft"], capture_output=True, text=True, check=True).stdout
         self.commands = [line for line in commands.splitlines() if line.strip()]
-        self.compile_command = self.find_command(r" -o \S*/predastore_raft\.dir/\S+ -c ")
         self.link_command = self.find_command(r" -o \S*test_raft(\s|$)").removeprefix(": && ").removesuffix(" && :")
         sources = {mutation.file: CORE / mutation.file for mutation in MUTATIONS}
         includes = re.compile("|".join(re.escape(f'#include "raft/core/{file}"') for file in sources))
-        for unit in re.findall(r" -c (\S+/unity/predastore_raft_\d+\.cc)", commands):
-            rest, count = includes.subn("", pathlib.Path(build, unit).read_text())
+        self.replaced = set()  # the objects that contain files of the core
+        for line in self.commands:
+            if not (found := re.search(r" -o (\S+\.o) -c (\S+\.cc)$", line)):
+                continue
+            unit = pathlib.Path(build, found[2])
+            rest, count = includes.subn("", unit.read_text())
             if count:
-                sources[unit] = directory / pathlib.Path(unit).name
+                sources[unit] = directory / unit.name
                 sources[unit].write_text(rest)
+            if count or unit.resolve() in sources.values():
+                self.compile_command = line
+                self.replaced.add(found[1])
         self.objects = {name: directory / f"{source.name}.o" for name, source in sources.items()}
         for name, source in sources.items():
             done = self.compile(source, self.objects[name])
@@ -247,8 +253,7 @@ class Builder:
             return None, done.stderr
         words = shlex.split(self.link_command)
         words[words.index("-o") + 1] = str(program)
-        words = [word for word in words if "/predastore_raft.dir/" not in word]
-        # In front of the archive: what is defined already is not taken from it.
+        words = [word for word in words if word not in self.replaced]
         first = next(i for i, word in enumerate(words) if word.endswith(".o"))
         words[first:first] = map(str, (self.objects | {mutation.file: compiled}).values())
         done = subprocess.run(words, cwd=self.build, capture_output=True, text=True)

@@ -29,8 +29,6 @@ BANNED = {
     "timer": (r"\b(steady|system|deadline)_timer\b", {"env"}, "env.clock.call_at"),
     "local-time": (r"fmt/chrono\.h|\b(localtime|mktime|strftime|ctime|asctime)(_r)?\(|\bput_time\b", set(),
                    "std::chrono's calendar, as env/utc.cc does: UTC in every time zone"),
-    # gcc 12 destroys temporaries twice where co_await is only one branch of an expression.
-    "await-branch": (r"(\?|&&|\|\|)\s*[!(*]*co_await\b|\?.*:\s*[!(*]*co_await\b|^\s*:\s*co_await\b", set(), "an if around a statement of its own"),
     "error-text": (r"(\w*error|error\(\)|reason|failure)(\.|->)detail(\s*[=!]=|\.(starts_with|ends_with|r?find|substr|compare)\b)"
                    r"|(\"|\bk[A-Z]\w*)\s*[=!]=\s*[\w.()>-]*detail\b", {"base"}, "reason_of() and a row in src/common/base/reason.cc"),
     "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/guides/limits.md"),
@@ -77,11 +75,6 @@ def check_source(path, found):
             where = line if rule in ("todo", "tab", "path") else strip_comment(line)
             if re.search(pattern, where):
                 found.append((path, number, rule, f"banned here; use {instead}"))
-    # gcc 12 frees a temporary twice if `?:` creates it in the operand of co_await.
-    code = "\n".join(strip_comment(re.sub(r'"(\\.|[^"\\])*"', '""', line)) for line in lines)
-    for match in re.finditer(r"\bco_await\b(?:(?!\) \{\n)[^;])*\s\? ", code):
-        found.append((path, code.count("\n", 0, match.start()) + 1, "await-conditional",
-                      "`?:` after co_await; store its result in a variable first"))
     if not is_test:
         for number, length in functions(lines):
             if length > FUNCTION_MAX:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Combines source files into larger translation units (PREDASTORE_UNITY).
 
 Most compile time goes into the headers and templates that every file uses. Files in one unit share
@@ -7,17 +6,14 @@ is therefore suffixed by a macro while its file is compiled. Files whose collisi
 resolved this way go into different units.
 
 Definitions are recognized by their position at the start of a line, which clang-format ensures.
-
-  unity_groups.py SRC PREFIX FILE...     writes PREFIX_N.cc and prints the files to compile
 """
 import dataclasses
 import functools
+import os
 import pathlib
 import re
-import sys
 from collections.abc import Iterable
 
-# Larger units save little more, and make a change to one file slow to recompile.
 LINES_MAX = 9000
 
 TYPE = re.compile(
@@ -27,7 +23,10 @@ TEST = re.compile(r"(?:TEST\w*|TYPED_TEST\w*|INSTANTIATE_\w+)\(")
 DECLARATOR = re.compile(r"(?<![\w:~])([\w:~]+)(?:\(|\{|\[| =|;|$)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.M | re.S)
+NAMESPACE = re.compile(r"^namespace ([\w:]+) \{$", re.M)
 INCLUDE = re.compile(r'^#include (["<][^">]+[">])', re.M)
+USING_DIRECTIVE = re.compile(r"^using namespace ", re.M)
+CLOSING = "}  // namespace predastore"
 # These affect the files that follow in ways that cannot be seen here.
 NEEDS_OWN_UNIT = re.compile(r"^(using enum |#define (\w+)\b(?!.*^#undef \2$))", re.M | re.S)
 NOT_A_DEFINITION = ("namespace", "using namespace", "extern ", "template class", "template struct",
@@ -57,9 +56,9 @@ def defined_names(text: str) -> Names:
 
 
 @functools.cache
-def read_header(path: pathlib.Path) -> tuple[Names, list[str]]:
+def read_header(path: pathlib.Path) -> tuple[Names, list[str], str]:
     text = path.read_text(encoding="utf-8")
-    return defined_names(text), INCLUDE.findall(text)
+    return defined_names(text), INCLUDE.findall(text), scope_of(text)
 
 
 @functools.cache
@@ -79,16 +78,34 @@ def project_headers(src: pathlib.Path, includes: Iterable[str]) -> list[pathlib.
     return [found[name] for name in sorted(found)]
 
 
+def scope_of(text: str) -> str:
+    """The innermost namespace that encloses all of a file, with a final `::`."""
+    if USING_DIRECTIVE.search(text) or not text.rstrip().rpartition("\n")[2].startswith(CLOSING):
+        return ""
+    names = [f"{name}::" for name in NAMESPACE.findall(text) if name.startswith("predastore")]
+    return os.path.commonprefix(names).rpartition("::")[0] + "::" if names else ""
+
+
+def are_related(scope: str, other: str) -> bool:
+    return scope.startswith(other) or other.startswith(scope)
+
+
 class Source:
     def __init__(self, src: pathlib.Path, path: pathlib.Path) -> None:
         text = path.read_text(encoding="utf-8")
         self.path = path
-        self.lines = LINES_MAX if NEEDS_OWN_UNIT.search(text) else text.count("\n")
+        self.lines = text.count("\n")
+        self.needs_own_unit = NEEDS_OWN_UNIT.search(text) is not None
+        self.scope = scope_of(text)
         self.includes: list[str] = INCLUDE.findall(text)
         self.defined = defined_names(text)
         self.included: Names = {}
+        self.included_by_scope: dict[str, Names] = {}
         for header in project_headers(src, self.includes):
-            self.included.update(read_header(header)[0])
+            names, _, scope = read_header(header)
+            self.included.update(names)
+            self.included_by_scope.setdefault(scope, {}).update(names)
+        self.not_included = self.defined.keys() - self.included.keys()
         local = defined_names("\n".join(ANONYMOUS_NAMESPACE.findall(text)))
         # A macro would also replace members, qualified names and the names of test fixtures.
         fixed = set(re.findall(r"(?:\.|->|::|TEST_[FP]\()(\w+)", text))
@@ -97,15 +114,18 @@ class Source:
 
     def collisions(self, other: "Source") -> set[str]:
         """The names of this file that `other` also defines or brings into scope."""
-        visible = {name: other.included[name]
-                   for name in self.defined.keys() & other.included.keys()
-                   if name not in self.included} | other.defined
+        visible = {name: names[name] for scope, names in other.included_by_scope.items()
+                   if are_related(self.scope, scope) for name in self.not_included if name in names}
+        if are_related(self.scope, other.scope):
+            visible |= other.defined
         # Overloads that headers declare are already distinct for the linker.
         shared = (self.defined.keys() & visible.keys()) - (self.exported & other.exported)
         return {name for name in shared
                 if self.defined[name] is None or visible[name] != self.defined[name]}
 
     def can_join(self, other: "Source") -> bool:
+        if self.needs_own_unit or other.needs_own_unit:
+            return False
         collisions = self.collisions(other) | other.collisions(self)
         return collisions <= self.renamable | other.renamable
 
@@ -115,8 +135,8 @@ class Unit:
     src: pathlib.Path
     sources: list[Source]
 
-    def accepts(self, source: Source) -> bool:
-        return (sum(each.lines for each in self.sources) + source.lines <= LINES_MAX
+    def accepts(self, source: Source, lines_max: float) -> bool:
+        return (sum(each.lines for each in self.sources) + source.lines <= lines_max
                 and all(source.can_join(each) for each in self.sources))
 
     def includes(self) -> list[str]:
@@ -146,23 +166,14 @@ class Unit:
         return path
 
 
-def units_of(src: pathlib.Path, files: Iterable[pathlib.Path]) -> list[Unit]:
+def units_of(src: pathlib.Path, files: Iterable[pathlib.Path],
+             lines_max: float = LINES_MAX) -> list[Unit]:
     units: list[Unit] = []
     sources = [Source(src, path) for path in files]
     for source in sources:
-        unit = next((unit for unit in units if unit.accepts(source)), None)
+        unit = next((unit for unit in units if unit.accepts(source, lines_max)), None)
         if unit:
             unit.sources.append(source)
         else:
             units.append(Unit(src, [source]))
     return units
-
-
-def main() -> None:
-    src, prefix, *files = map(pathlib.Path, sys.argv[1:])
-    for number, unit in enumerate(units_of(src, files), 1):
-        print(unit.write(pathlib.Path(f"{prefix}_{number}.cc")))
-
-
-if __name__ == "__main__":
-    main()

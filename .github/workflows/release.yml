@@ -1,4 +1,4 @@
-# Publishes the tag vVERSION. CONTRIBUTING.md lists the settings that the repository needs.
+# Publishes the tag vVERSION. docs/internals/releasing.md lists the settings that the repository needs.
 name: Release
 
 on:
@@ -68,7 +68,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: symbols-${{ matrix.architecture }}
-          path: build/release/predastore
+          path: build/optimized/predastore
       - uses: actions/upload-artifact@v4
         with:
           name: dist-${{ matrix.architecture }}

@@ -75,6 +75,12 @@ class NewDebian(unittest.TestCase):
         self.create("trixie")
         self.follow_readme()
 
+    def test_gcc_14_builds_a_working_program(self):
+        self.create("trixie")
+        self.inside("scripts/install_dependencies --basic; CXX=g++ scripts/build")
+        self.assertIn("check passed", self.inside(
+            "ip link set lo up; CXX=g++ ./scripts/quickstart --once", "--net"))
+
 
 if __name__ == "__main__":
     outcomes.main()

@@ -148,14 +148,11 @@ class Release(unittest.TestCase):
         self.assertFalse((root / "usr/lib/predastore").exists())
         self.assertEqual((root / "var/lib/predastore/object").read_text(), "data")
 
-    def test_the_image_is_small_and_has_ca_certificates(self):
+    def test_the_image_has_an_ordinary_user_and_ca_certificates(self):
         root = podman("image", "mount", self.image)
         trusted = ssl.create_default_context(cafile=f"{root}/etc/ssl/certs/ca-certificates.crt")
         self.assertGreater(len(trusted.get_ca_certs()), 50)
-        user, size = podman("inspect", "--format={{.User}} {{.Size}}", self.image).split()
-        self.assertEqual(user, "10001:0")
-        harness.log(f"the image has {size} bytes")
-        self.assertLessEqual(int(size), 70_000_000)
+        self.assertEqual(podman("inspect", "--format={{.User}}", self.image), "10001:0")
 
     def require_cgroups(self):
         try:

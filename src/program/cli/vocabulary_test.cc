@@ -55,7 +55,7 @@ TEST_F(Vocabulary, a_verb_has_one_action_and_an_action_one_verb) {
     if (path.size() < 3 || !command.at("commands").as_array().empty()) continue;
     const std::string verb = path.back().substr(0, path.back().find('-'));
     const std::string action = words(text(command, "description")).at(0);
-    EXPECT_FALSE(synonyms.contains(verb)) << "use a verb from CONTRIBUTING.md";
+    EXPECT_FALSE(synonyms.contains(verb)) << "use a verb from docs/internals/extending.md";
     EXPECT_TRUE(actions.contains(verb) ? actions.at(verb).contains(action)
                                        : !reserved.contains(action))
         << action;

@@ -74,7 +74,7 @@ class Scheduler {
   Instant now_;
   TimerId next_id_ = 1;
   std::map<Key, Timer> timers_;
-  std::map<TimerId, Key> keys_;
+  std::unordered_map<TimerId, Key> keys_;
   std::map<TimerId, Timer> held_;  // due, but their process is paused
   std::vector<Process*> processes_;
   std::size_t loop_count_ = 0;  // processes that run beside others of their node

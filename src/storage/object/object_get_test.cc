@@ -371,7 +371,6 @@ TEST(ObjectGet, downloads_stay_within_their_memory_and_slow_ones_stop_nobody) {
     auto sent = co_await (*reader)->send(range, sink);
     count += sent ? 1 : 0;
   };
-  std::optional<Instant> fast_done;
   for (int i = 0; i < 12; ++i) {
     sinks.push_back(std::make_unique<TextSink>());
     TextSink& sink = *sinks.back();

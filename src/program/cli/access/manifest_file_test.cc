@@ -7,6 +7,7 @@
 #include "admin/access/grants.h"
 #include "cli/access/inputs.h"
 #include "config/config.h"
+#include "config/toml.h"
 
 namespace predastore::cli {
 namespace {
@@ -111,6 +112,19 @@ TEST(ManifestFile, deep_and_endless_files_are_rejected) {
   EXPECT_TRUE(parse_test_manifest("[users.a] #" + dots + "\nread = ['abc/" + dots + "']"));
   EXPECT_FALSE(parse_test_manifest(std::string((1U << 20) + 1, ' ')));
   EXPECT_FALSE(load_text("/dev/zero"));
+}
+
+// toml++ recurses, and its stack frames are largest in this unoptimized folder.
+TEST(ManifestFile, the_deepest_permitted_values_are_parsed) {
+  const auto error_at = [](std::size_t depth) {
+    std::string tables = "1";
+    for (std::size_t level = 0; level < depth; ++level) tables = "{a = " + tables + "}";
+    return node::parse_toml("x = " + std::string(depth, '[') + std::string(depth, ']') +
+                            "\ny = " + tables)
+        .error;
+  };
+  EXPECT_EQ(error_at(63), "");
+  EXPECT_NE(error_at(64).find("64 levels"), std::string::npos);
 }
 
 TEST(GrantPolicy, a_prefix_is_a_folder_unless_it_ends_with_a_star) {
