@@ -8,6 +8,7 @@ else()
   set(optimization_O2 ${fortified})
 endif()
 set(optimization_O1 $<$<CONFIG:Release>:-O1> ${fortified})
+set(optimization_Os $<$<CONFIG:Release>:-Os> ${fortified})  # replaces O0 under PREDASTORE_OPTIMIZE_ALL
 set(optimization_O0 $<$<CONFIG:Release>:-O0>)
 if(PREDASTORE_DEBUG_INFO OR is_instrumented)
   add_compile_options($<$<CONFIG:Release>:-g1>)

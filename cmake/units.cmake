@@ -31,7 +31,7 @@ endfunction()
 # predastore_compile(TARGET LEVEL [TESTS]) applies the options of a level, and the precompiled header that suits it.
 function(predastore_compile target level)
   if(PREDASTORE_OPTIMIZE_ALL AND level STREQUAL "O0")
-    set(level O1)
+    set(level Os)
   elseif(PREDASTORE_SANITIZE AND NOT PREDASTORE_OPTIMIZE_ALL AND level STREQUAL "O1")
     set(level O0)  # optimizing these instrumented units takes longer than most of their tests
   endif()

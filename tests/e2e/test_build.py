@@ -121,7 +121,7 @@ class Build(InDirectory):
                                 cwd=harness.ROOT)
         commands = subprocess.check_output(
             ["ninja", "-C", self.base, "-t", "commands", "predastore"], text=True)
-        self.assertEqual(set(re.findall(r"(?m)^.* -O(\w) .* -c ", commands)), {"1", "2"})
+        self.assertEqual(set(re.findall(r"(?m)^.* -O(\w) .* -c ", commands)), {"s", "1", "2"})
 
 
 class Cache(InDirectory):
