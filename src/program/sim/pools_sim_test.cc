@@ -72,6 +72,20 @@ class TwoPoolsOn : public TwoPools, public ::testing::WithParamInterface<std::si
 };
 INSTANTIATE_TEST_SUITE_P(Machines, TwoPoolsOn, ::testing::Values(1U, 5U));
 
+// Otherwise a transition gives an object its class, but leaves the data where it is.
+TEST_P(TwoPoolsOn, every_node_uses_a_class_or_an_overflow_once_its_change_has_returned) {
+  const auto context_at = [this](std::size_t index) {
+    return run(node(index).meta().write_context("hot", soon())).value();
+  };
+  for (std::size_t i = 0; i < cluster_->size(); ++i) (void)context_at(i);
+  put_infrequent_access_on_hdds();
+  for (std::size_t i = 0; i < cluster_->size(); ++i)
+    EXPECT_EQ(meta::in_storage_class(context_at(i), "STANDARD_IA").ring.pool, hdd_pool()) << i;
+  set_overflow();
+  for (std::size_t i = 0; i < cluster_->size(); ++i)
+    EXPECT_EQ(context_at(i).overflow_rings().size(), 1U) << i;
+}
+
 TEST_P(TwoPoolsOn, a_transition_survives_a_reboot_and_a_drive_failure_and_frees_the_ssds) {
   // Only a cluster without buckets accepts a shorter day.
   for (const char* bucket : {"hot", "cold"}) ASSERT_TRUE(run(meta().delete_bucket(bucket, soon())));

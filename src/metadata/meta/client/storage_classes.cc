@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/clock.h"
 #include "meta/client/requests.h"
 #include "meta/client/write_contexts.h"
 #include "meta/object_service.h"
@@ -48,6 +49,8 @@ WriteContext in_storage_class(WriteContext context, std::string_view name) {
   return context;
 }
 
+// This and set_pool() return only after the write contexts that all nodes cached have expired. An
+// upload or a transition would otherwise give an object its class, but not the class's placement.
 Task<Result<void>> TopologyService::set_storage_class(StorageClassChange change, Instant deadline) {
   if (change.sets_pool || change.settings.pool) {
     PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
@@ -57,9 +60,9 @@ Task<Result<void>> TopologyService::set_storage_class(StorageClassChange change,
   request.set_has_pool(change.sets_pool);
   request.set_has_rs(change.sets_rs);
   request.set_has_compression(change.sets_compression);
-  const Result<void> done = co_await submit(std::move(request), deadline);
-  contexts_->forget_all();
-  co_return done;
+  PREDA_CO_CHECK(co_await submit(std::move(request), deadline));
+  co_await sleep_for(env_.clock, contexts_->lifetime());
+  co_return Result<void>{};
 }
 
 Task<Result<void>> TopologyService::set_pool(PoolChange change, Instant deadline) {
@@ -77,9 +80,9 @@ Task<Result<void>> TopologyService::set_pool(PoolChange change, Instant deadline
     if (defaults.bypassed) message.set_bypassed(defaults.bypassed->name());
     PREDA_CO_CHECK(co_await require_level(feature::kPoolSchemes, "The scheme of a pool", deadline));
   }
-  const Result<void> done = co_await submit(std::move(request), deadline);
-  contexts_->forget_all();
-  co_return done;
+  PREDA_CO_CHECK(co_await submit(std::move(request), deadline));
+  co_await sleep_for(env_.clock, contexts_->lifetime());
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::meta
