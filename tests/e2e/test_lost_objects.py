@@ -83,7 +83,8 @@ class LostPart(JoinedClusterTest):
         self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
         damage_shard(self.cluster.dir, repaired[100:164])
         self.assertEqual(self.s3.get_object(Bucket=bucket, Key="repaired")["Body"].read(), repaired)
-        self.output("scrub", "start")
+        # A scrub that outlasted the acknowledgement would report the loss again.
+        self.cluster.run_admin("scrub", "start", "--wait")
 
         status = self.cluster.wait_for_report("heal status", lambda heal: heal["chunks_done"] > 0,
                                               chunks_unrepairable=1, state="waiting")
