@@ -52,6 +52,7 @@ Result<Buffer> read_direct(const OpenPath& file, int fd, std::uint64_t offset_by
     if (count < 0) {
       const int number = errno;
       if (number == EINTR || (is_want_of_means(number) && file.monitor->wait_for_means())) continue;
+      if (file.is_past_cache && leave_direct_io(file, fd, number)) continue;
       return error_of(number, "read " + file.path);
     }
     done += static_cast<std::size_t>(count);

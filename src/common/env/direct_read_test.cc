@@ -119,5 +119,15 @@ TEST(CacheAdmission, ignores_isolated_slow_reads) {
   EXPECT_NEAR(admitted_of_1000(admission, 800us, 1s), 10, 1);
 }
 
+// Disk file systems reject a misaligned direct write with EINVAL, as mergerfs does with any.
+TEST_F(DirectReadTest, a_rejected_direct_write_goes_through_the_page_cache) {
+  const FileMode mode{.write = true, .direct = true};
+  const auto file = run_until_done(host_.loop, host_.files.open(path_, mode)).value();
+  ASSERT_TRUE(run_until_done(host_.loop, file->write(3, BufferChain{Buffer::copy_of("abc")})));
+  ASSERT_TRUE(run_until_done(host_.loop, file->sync()));
+  text_.replace(3, 3, "abc");
+  expect_read(0, 100);
+}
+
 }  // namespace
 }  // namespace predastore

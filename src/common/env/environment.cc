@@ -59,6 +59,11 @@ Task<Result<Buffer>> read_file(FileSystem& files, std::string path, std::size_t 
   co_return co_await file->read(0, static_cast<std::size_t>(size_bytes));
 }
 
+Task<Result<FileTimes>> load_file_times(FileSystem& files, std::string path) {
+  PREDA_CO_TRY(const auto file, co_await files.open(std::move(path), FileMode{}));
+  co_return co_await file->times();
+}
+
 Task<Result<void>> write_file_durably(FileSystem& files, std::string path, Buffer bytes) {
   const std::string fresh = path + ".new";
   {

@@ -30,6 +30,12 @@ struct PreparedWrite {
   std::function<Result<void>()> prepare;
 };
 
+// Milliseconds since 1970; 0 if the file system does not record the time.
+struct FileTimes {
+  std::int64_t created_ms = 0;  // a copy of the file has another one
+  std::int64_t modified_ms = 0;
+};
+
 // One open file. Any number of reads may be under way beside one write or sync. Closed by
 // destruction (which syncs nothing).
 class File {
@@ -53,6 +59,7 @@ class File {
   virtual Task<Result<void>> preallocate(std::uint64_t size_bytes) = 0;  // may be a no-op
   virtual Task<Result<void>> truncate(std::uint64_t size_bytes) = 0;
   virtual Task<Result<std::uint64_t>> size_bytes() = 0;
+  virtual Task<Result<FileTimes>> times() { co_return FileTimes{}; }
   // What the page cache has of the file goes, so that everybody reads what is on the drive.
   virtual Task<void> forget_cached() { co_return; }
 };
@@ -102,6 +109,7 @@ class FileSystem {
 
 // The whole of a small file (at most `limit_bytes`, else InvalidArgument).
 Task<Result<Buffer>> read_file(FileSystem& files, std::string path, std::size_t limit_bytes);
+Task<Result<FileTimes>> load_file_times(FileSystem& files, std::string path);
 // Replaces `path` so that after a crash it holds the old bytes or the new ones: writes and syncs
 // path.new, renames it, syncs the directory.
 Task<Result<void>> write_file_durably(FileSystem& files, std::string path, Buffer bytes);

@@ -80,6 +80,11 @@ struct OpenPath {
   int writer() const { return write.get() >= 0 ? write.get() : read.get(); }
 };
 
+// Some file systems, such as mergerfs, accept O_DIRECT when a file is opened, and then reject its
+// reads or writes with EINVAL. After that error, this makes `fd` use the page cache. True: repeat
+// the call.
+bool leave_direct_io(const OpenPath& file, int fd, int error_number);
+
 // Some file systems do not count inodes and say that there are none.
 inline bool has_free_inodes(const struct statvfs& info, std::uint64_t wanted) {
   return info.f_files == 0 || info.f_favail >= wanted;

@@ -43,6 +43,15 @@ bool is_want_of_means(int number) {
   return number == EMFILE || number == ENFILE || number == ENOMEM || number == ENOBUFS;
 }
 
+// Clearing the flag is not enough, because FUSE has passed it on to the underlying file.
+bool leave_direct_io(const OpenPath& file, int fd, int error_number) {
+  if (error_number != EINVAL || (::fcntl(fd, F_GETFL) & O_DIRECT) == 0) return false;
+  if (fd == file.write.get()) return ::dup3(file.read.get(), fd, O_CLOEXEC) >= 0;
+  const Descriptor cached{open_without_atime(file.path, O_RDONLY | O_CLOEXEC)};
+  (void)::posix_fadvise(cached.get(), 0, 0, POSIX_FADV_DONTNEED);
+  return ::dup3(cached.get(), fd, O_CLOEXEC) >= 0;
+}
+
 namespace {
 
 constexpr std::size_t kVectorMax = 512;  // buffers of one pwritev
@@ -187,7 +196,7 @@ Result<void> write_at(const OpenPath& file, std::uint64_t offset_bytes, const Bu
       const int number = errno;
       const bool is_to_try_again = is_full(number) ? file.monitor->make_room(chain.size())
                                                    : is_interrupted(*file.monitor, number);
-      if (is_to_try_again) continue;
+      if (is_to_try_again || leave_direct_io(file, file.writer(), number)) continue;
       return error_of(number, "write " + file.path);
     }
     if (written == 0)
@@ -378,6 +387,21 @@ class PosixFile final : public File {
     };
     co_return co_await run_blocking(lane_.threads(), std::move(work));
   }
+  Task<Result<FileTimes>> times() override {
+    auto work = [state = state_]() -> Result<FileTimes> {
+      const IoMonitor::Call call{*state->monitor, "stat"};
+      struct statx status{};
+      if (::statx(state->read.get(), "", AT_EMPTY_PATH, STATX_BTIME | STATX_MTIME, &status) != 0)
+        return error_of(errno, "stat " + state->path);
+      const auto milliseconds = [&status](unsigned field, statx_timestamp time) -> std::int64_t {
+        return (status.stx_mask & field) == 0 ? 0 : time.tv_sec * 1000 + time.tv_nsec / 1'000'000;
+      };
+      return FileTimes{milliseconds(STATX_BTIME, status.stx_btime),
+                       milliseconds(STATX_MTIME, status.stx_mtime)};
+    };
+    co_return co_await run_blocking(lane_.threads(), std::move(work));
+  }
+
   Task<void> forget_cached() override {
     auto work = [state = state_]() -> Result<void> {
       const IoMonitor::Call call{*state->monitor, "forget"};

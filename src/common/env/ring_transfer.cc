@@ -86,6 +86,7 @@ Task<Result<void>> write_by_ring(IoRing& ring, std::shared_ptr<const OpenPath> f
     request.is_durable = is_durable;
     request.keep = memory;
     const int count = co_await ring.perform(std::move(request));
+    if (count < 0 && leave_direct_io(*file, file->writer(), -count)) continue;
     if (count < 0) co_return error_of(-count, "write " + file->path);
     if (count == 0)
       co_return make_error(ErrorCode::Io, "write " + file->path + ": nothing was written");
