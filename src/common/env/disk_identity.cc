@@ -52,13 +52,18 @@ std::vector<SysPath> list_sys_links(const SysPath& directory) {
   return paths;
 }
 
-// Searches by name, because a container has no device files.
-SysPath find_block_device(const std::string& device_file, const std::string& sysfs) {
+// A container has no device files, and Podman hides /sys/dev/block. btrfs has a device number of
+// its own, so its device is found by name.
+SysPath find_block_device(const MountSource& source, const std::string& sysfs) {
   std::error_code error;
-  const SysPath resolved = std::filesystem::canonical(device_file, error);
-  const std::string name = (error ? SysPath{device_file} : resolved).filename();
+  const SysPath resolved = std::filesystem::canonical(source.name, error);
+  const std::string name = (error ? SysPath{source.name} : resolved).filename();
   for (const SysPath& device : list_sys_links(sysfs + "/class/block")) {
-    if (device.filename() == name || load_sys_value(device / "dm/name") == name) return device;
+    const bool is_match =
+        source.type == "btrfs"
+            ? device.filename() == name || load_sys_value(device / "dm/name") == name
+            : parse_device_number(load_sys_value(device / "dev")) == source.device;
+    if (is_match) return device;
   }
   return {};
 }
@@ -146,10 +151,7 @@ DiskIdentity identify_source(const MountSource& source, const std::string& sysfs
     const std::uint64_t number = std::hash<std::string>{}(pool) | kBeyondDeviceNumbers;
     return {number, number};
   }
-  const SysPath device = source.type == "btrfs"
-                             ? find_block_device(source.name, sysfs)
-                             : SysPath{fmt::format("{}/dev/block/{}:{}", sysfs,
-                                                   major(source.device), minor(source.device))};
+  const SysPath device = find_block_device(source, sysfs);
   return {source.device, find_lowest_disk(device).value_or(source.device)};
 }
 

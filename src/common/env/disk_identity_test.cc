@@ -12,13 +12,13 @@
 namespace predastore {
 namespace {
 
-// A sysfs tree with the disks sda to sdc, each with two partitions.
+// A sysfs tree with the disks sda to sdc, each with two partitions. As under Podman, it has no
+// /dev/block.
 class DiskIdentities : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_NE(::mkdtemp(sysfs_.data()), nullptr);
-    for (const char* links : {"/dev/block", "/class/block"})
-      std::filesystem::create_directories(sysfs_ + links);
+    std::filesystem::create_directories(sysfs_ + "/class/block");
     for (const std::string name : {"sda", "sdb", "sdc"}) {
       add(name, sysfs_ + "/devices");
       for (const char* number : {"1", "2"})
@@ -38,7 +38,6 @@ class DiskIdentities : public ::testing::Test {
       std::filesystem::create_directories(path / part);
     const std::string number = "8:" + std::to_string(index);
     std::ofstream{path / "dev"} << number << '\n';
-    std::filesystem::create_symlink(path, sysfs_ + "/dev/block/" + number);
     std::filesystem::create_symlink(path, path_of(name));
     return path;
   }
