@@ -125,6 +125,7 @@ struct ReplicaOptions {
   std::vector<NodeId> voters;
   Duration election_timeout = 1000ms;  // randomised up to one and a half of this
   Duration heartbeat_interval = 200ms;
+  bool is_cold_start = false;               // see CoreOptions
   std::size_t pending_max = 4096;           // proposals waiting; more are refused with Unavailable
   std::uint64_t log_file_bytes = 8u << 20;  // the log goes in whole files
   std::size_t cache_bytes_max = 16u << 20;  // the end of the log in memory, for those who keep up

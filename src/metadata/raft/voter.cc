@@ -27,6 +27,7 @@ CoreOptions core_options(const ReplicaOptions& options, Random& random) {
   core.seed = random.next_u64();
   core.append_entries_max = 128;
   core.measures_when_idle = true;
+  core.is_cold_start = options.is_cold_start;
   return core;
 }
 

@@ -128,6 +128,7 @@ Task<Result<void>> MemberReplica::open_inner(raft::ReplicaIdentity identity) {
   replica.group = identity.group;
   replica.id = identity.id;
   replica.voters = identity.first;
+  replica.is_cold_start = !is_running_;
   PREDA_CO_TRY(auto opened, co_await raft::open_replica(env_, std::move(replica), server_, client_,
                                                         state_machine_));
   inner_ = std::move(opened);

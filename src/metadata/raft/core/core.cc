@@ -8,6 +8,11 @@
 namespace predastore::raft {
 namespace {
 
+// In election timeouts. A voter with a newer log may wait for absent voters too, so the others
+// yield to it for longer.
+constexpr int kColdStartWait = 5;
+constexpr int kNewerLogWait = 2 * kColdStartWait;
+
 // splitmix64 (Steele, Lea, Flood 2014): enough for jitter.
 std::uint64_t next_random(std::uint64_t& state) {
   std::uint64_t z = (state += 0x9e3779b97f4a7c15u);
@@ -34,6 +39,8 @@ Core::Core(CoreOptions options, StoredState stored, Instant now)
   PREDA_ASSERT(commit_index_ <= log_.last_index());
   PREDA_ASSERT(log_.last_term() <= hard_state_.term);
   reset_election_deadline(now);
+  may_yield_ = options_.is_cold_start;
+  if (options_.is_cold_start) unanimous_until_ = now + kColdStartWait * options_.election_timeout;
   // There is nobody to wait for.
   if (configuration().voter_count() == 1 && is_voter(options_.self)) election_deadline_ = now;
 }
@@ -53,6 +60,11 @@ bool Core::may_stand() const {
 std::size_t Core::granted_votes() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(votes_, [this](const auto& vote) { return is_voter(vote.first); }));
+}
+
+// Only the voter with the newest log gets every pre-vote.
+bool Core::has_won_pre_vote(Instant now) const {
+  return granted_votes() >= (now < unanimous_until_ ? configuration().voter_count() : majority());
 }
 
 std::vector<VoterId> Core::other_voters() const {
@@ -193,6 +205,12 @@ void Core::become_follower(std::uint64_t term, std::optional<VoterId> leader, In
   leader_ = leader;
   progress_.clear();
   votes_.clear();
+  if (leader) end_cold_start();
+}
+
+void Core::end_cold_start() {
+  unanimous_until_ = Instant::min();
+  may_yield_ = false;
 }
 
 void Core::set_may_lead(bool may_lead, Instant now) {
@@ -206,7 +224,7 @@ void Core::begin_pre_vote(Instant now) {
   // Asked once more soon: a message that was lost, or somebody who heard the leader a moment
   // longer, must not cost a whole time-out. Not for ever: many who ask without end would fill the
   // network.
-  if (role_ == Role::pre_candidate) {
+  if (role_ == Role::pre_candidate && now >= unanimous_until_) {
     reset_election_deadline(now);
   } else {
     election_deadline_ =
@@ -223,7 +241,7 @@ void Core::begin_pre_vote(Instant now) {
     output_.messages.push_back(std::move(message));
   }
   votes_[options_.self] = true;
-  if (granted_votes() >= majority()) begin_vote(now, false);
+  if (has_won_pre_vote(now)) begin_vote(now, false);
 }
 
 void Core::begin_vote(Instant now, bool is_wanted_by_leader) {
@@ -247,6 +265,7 @@ void Core::become_leader(Instant now) {
   PREDA_ASSERT(role_ == Role::candidate && durable_term_ == hard_state_.term);
   role_ = Role::leader;
   leader_ = options_.self;
+  end_cold_start();
   votes_.clear();
   progress_.clear();
   add_missing_progress(now);
@@ -275,6 +294,8 @@ void Core::receive(Message message, Instant now) {
       message.kind == MessageKind::pre_vote || message.kind == MessageKind::vote;
   if (is_request) return receive_vote_request(message, now);
   if (message.kind == MessageKind::pre_vote_answer) {
+    if (message.is_rejected && message.hint == 1 && std::exchange(may_yield_, false))
+      unanimous_until_ = now + kNewerLogWait * options_.election_timeout;
     // A refusal carries the refuser's term; a grant the term that was asked for.
     if (message.is_rejected && message.term > hard_state_.term)
       return become_follower(message.term, std::nullopt, now);
@@ -334,6 +355,7 @@ void Core::receive_vote_request(const Message& message, Instant now) {
       election_deadline_ =
           std::min(election_deadline_, now + random_below(options_.heartbeat_interval));
     if (is_behind) is_log_needed_ = true;
+    answer.hint = is_behind ? 1 : 0;
     if (!answer.is_rejected) answer.term = message.term;
     return send_after_save(std::move(answer));
   }
@@ -358,7 +380,10 @@ void Core::receive_vote_answer(const Message& message, Instant now) {
   votes_[message.from] = true;
   // One's own vote is among them only when it is durable, so the majority is of durable votes.
   if (granted_votes() < majority()) return;
-  if (is_pre_vote) return begin_vote(now, false);
+  if (is_pre_vote) {
+    if (has_won_pre_vote(now)) begin_vote(now, false);
+    return;
+  }
   if (votes_.contains(options_.self)) become_leader(now);
 }
 

@@ -66,6 +66,7 @@ struct Message {
                                  // all voters have stored the log · its answer: what is applied
                                  // there · vote: 1 if the leader wants it
                                  // · accepted append: 1 if the entry after `index` is not stored
+                                 // · rejected pre_vote: 1 if the sender's log is newer
   bool is_rejected = false;      // answers · heartbeat: the receiver is slow
   std::uint64_t count = 0;  // append, going out: entries index+1 .. index+count are to be filled in
   std::vector<Entry> entries;  // append, coming in
@@ -79,6 +80,9 @@ struct CoreOptions {
   std::uint64_t append_entries_max = 64;  // in one message
   std::size_t appends_in_flight_max = 8;  // a follower
   bool measures_when_idle = false;        // with empty entries, while a voter seems slow
+  // The process has just started, so this replica and others may have lost entries that they had
+  // acknowledged. For a bounded time, it campaigns only if no voter has a newer log.
+  bool is_cold_start = false;
 };
 
 // What a restart finds on disk.
@@ -268,6 +272,7 @@ class Core {
 
   // core.cc: roles and elections
   void become_follower(std::uint64_t term, std::optional<VoterId> leader, Instant now);
+  void end_cold_start();
   void begin_pre_vote(Instant now);
   void begin_vote(Instant now, bool is_wanted_by_leader);
   void receive_timeout_now(const Message& message, Instant now);
@@ -285,6 +290,7 @@ class Core {
   bool is_voter(VoterId id) const { return configuration().is_voter(id); }
   bool may_stand() const;
   std::size_t granted_votes() const;
+  bool has_won_pre_vote(Instant now) const;
   Duration random_below(Duration end);
   std::vector<VoterId> other_voters() const;
   void stage_save();
@@ -359,6 +365,8 @@ class Core {
   Role role_ = Role::follower;
   std::optional<VoterId> leader_;
   std::optional<Instant> leader_heard_;
+  Instant unanimous_until_ = Instant::min();  // a pre-vote needs all voters
+  bool may_yield_ = false;                    // a newer log extends that time, once
   Instant election_deadline_;
   Instant next_heartbeat_;
   Instant quorum_checked_;
