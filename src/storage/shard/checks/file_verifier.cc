@@ -55,6 +55,18 @@ Task<Result<void>> FileVerifier::verify(ShardFileId id) {
   co_return co_await report_lost(std::move(lost), std::move(detail));
 }
 
+Task<Result<FileTimes>> FileVerifier::check_end(ShardFileId id) {
+  const std::uint64_t sealed_bytes = writer_->usage().get(id).size_bytes;
+  const FileMode mode{.past_cache = true};
+  PREDA_CO_TRY(const auto file, co_await env_.files.open(path_of(id), mode));
+  PREDA_CO_TRY(const std::uint64_t size_bytes, co_await file->size_bytes());
+  if (size_bytes != sealed_bytes || size_bytes < kDiskBlockBytes) co_return ErrorCode::Corruption;
+  PREDA_CO_TRY(const Buffer last,
+               co_await file->read(size_bytes - kDiskBlockBytes, kDiskBlockBytes));
+  PREDA_CO_CHECK(decode_trailer(last, id, size_bytes));
+  co_return co_await file->times();
+}
+
 Task<Result<void>> FileVerifier::check_file(ShardFileId id) {
   if (writer_->footer_of_open_file(id) != nullptr) {
     // Its records are listed from memory, and it may have none to read.

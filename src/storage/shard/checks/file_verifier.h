@@ -37,6 +37,9 @@ class FileVerifier {
   // Damage is reported through the hook. An error means that the file was not verified.
   Task<Result<void>> verify(ShardFileId id);
   Task<Result<ScrubReport>> verify_all();
+  // Compares the size and the trailer of a sealed file with the file table, in one read. After an
+  // error, verify() finds the damaged shards.
+  Task<Result<FileTimes>> check_end(ShardFileId id);
   // Compares the directory with the file table, which is much cheaper than a pass.
   Task<Result<void>> find_deleted_files();
 

@@ -21,6 +21,7 @@ struct ScrubStatus {
   ScrubState state = ScrubState::unknown;
   bool is_suspect = false;  // the drive may have damage that is not in the repair queue
   bool is_overdue = false;
+  bool is_checking = false;  // after a crash or a copy, so files may lack data
   bool has_completed_pass = false;
   // Since the last complete pass ended. Without one, since the drive has been tracked.
   std::uint64_t age_seconds = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "env/disk_rest.h"
@@ -20,7 +21,8 @@ constexpr int kFailedPassDoublingsMax = 13;
 constexpr int kFileAttempts = 3;
 constexpr int kPassesPerPeriodMax = 14;  // of a drive with little data
 constexpr Duration kBusyAfterTransfer = 100ms;
-constexpr Duration kOverdueGrace = 1h;  // also after a start, for a machine that was off
+constexpr Duration kOverdueGrace = 1h;          // also after a start, for a machine that was off
+constexpr std::int64_t kLastWritesMs = 60'000;  // a disk's cache may have lost these
 constexpr std::size_t kShardsPerReport = 1000;
 
 }  // namespace
@@ -45,6 +47,8 @@ Scrubber::Scrubber(Environment env, std::shared_ptr<const ShardStoreOptions> opt
 Task<void> Scrubber::run() {
   if (!is_periodic() && record_.pass && !record_.pass->has_priority) record_.pass.reset();
   co_await run_rechecks();
+  co_await check_files();
+  has_passes_started_ = true;
   while (!is_stopping_) {
     const Instant due = is_periodic() || record_.is_suspect ? next_pass_at_ : kNever;
     if (!record_.pass && env_.clock.now() >= due) start_pass(record_.is_suspect);
@@ -68,6 +72,7 @@ ScrubStatus Scrubber::status() const {
   const WallTime now = env_.clock.wall_now();
   ScrubStatus status{.state = failed_pass_count_ > 0 ? ScrubState::failed : ScrubState::idle,
                      .is_suspect = record_.is_suspect || !rechecks_.empty(),
+                     .is_checking = record_.is_checking.value_or(false),
                      .has_completed_pass = record_.last_pass_ms.has_value(),
                      .age_seconds = static_cast<std::uint64_t>(record_.age(now).count()),
                      .last_damage_count = record_.last_damage_count,
@@ -114,6 +119,60 @@ Task<void> Scrubber::run_rechecks() {
     if (is_interrupted()) break;
   }
   rechecks_.clear();
+}
+
+void Scrubber::note_opening(std::set<ShardFileId> recovered_files,
+                            std::int64_t identity_created_ms) {
+  recovered_files_ = std::move(recovered_files);
+  const FileUsage& usage = writer_->usage();
+  for (auto id = usage.next_file({}); id; id = usage.next_file(id)) unchecked_files_.push_back(*id);
+  bool is_copied = false;
+  if (identity_created_ms != 0 && record_.identity_created_ms != identity_created_ms) {
+    is_copied = std::exchange(record_.identity_created_ms, identity_created_ms).has_value();
+    save_soon();
+  }
+  if (!is_copied && recovered_files_.empty()) return;
+  record_.is_checking = true;
+  save_soon();
+}
+
+// Finds the files that a file system check or an interrupted copy has truncated or cleared.
+Task<void> Scrubber::check_files() {
+  co_await save_if_due();
+  std::multimap<std::int64_t, ShardFileId> last_written;
+  const std::vector<ShardFileId> ids = std::exchange(unchecked_files_, {});
+  for (const ShardFileId id : ids) {
+    if (is_stopping_) co_return;
+    has_new_pass_ = false;
+    // Recovery has just modified some files, so their times say nothing.
+    if (recovered_files_.contains(id)) {
+      co_await examine_file(id);
+      continue;
+    }
+    const Result<FileTimes> times = co_await verifier_.check_end(id);
+    co_await pace(0, true);  // the rate limit would only prolong the check
+    if (!times) co_await examine_file(id);
+    if (!times || times->modified_ms == 0 || !record_.is_checking) continue;
+    last_written.emplace(times->modified_ms, id);
+    last_written.erase(last_written.begin(),
+                       last_written.lower_bound(last_written.rbegin()->first - kLastWritesMs));
+  }
+  for (const auto& [time, id] : last_written) co_await examine_file(id);
+  if (is_stopping_ || !record_.is_checking) co_return;
+  record_.is_checking.reset();
+  save_soon();
+}
+
+// Its first finding starts a priority pass, which interrupts it. The checks come before that pass.
+Task<void> Scrubber::examine_file(ShardFileId id) {
+  while (!is_stopping_ && writer_->usage().contains(id)) {
+    has_new_pass_ = false;
+    const Result<void> scrubbed = co_await scrub_file(id);
+    if (is_interrupted()) continue;
+    if (!scrubbed) mark_suspect();
+    break;
+  }
+  file_ = {};
 }
 
 // A file that is created behind the cursor is left to the next pass. Its data is newer than this
@@ -298,7 +357,7 @@ Task<bool> Scrubber::after_read(RunPlace verified) {
   if (is_interrupted()) co_return false;
   file_.offset_bytes = verified.begin_bytes + verified.size_bytes;
   file_.read_bytes += verified.size_bytes;
-  const bool has_priority = !rechecks_.empty() || record_.pass->has_priority;
+  const bool has_priority = !has_passes_started_ || record_.pass->has_priority;
   burst_read_bytes_ += verified.size_bytes;
   co_await pace(verified.size_bytes, has_priority);
   co_return !is_interrupted();

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "env/sync.h"
 #include "shard/checks/file_verifier.h"
@@ -40,6 +41,9 @@ class Scrubber {
   // Before run(). Recovery cannot tell damage from a write that a crash has torn, so the drive is
   // suspect until this file has been compared with the index.
   void recheck(ShardFileId id) { rechecks_.insert(id); }
+  // Before run(), which starts by checking the end of every file. After a crash, or if the drive
+  // was copied, it also verifies the files that were written last.
+  void note_opening(std::set<ShardFileId> recovered_files, std::int64_t identity_created_ms);
   void note_io_error();
   ScrubStatus status() const;
 
@@ -55,6 +59,8 @@ class Scrubber {
 
   void start_pass(bool has_priority);
   Task<void> run_rechecks();
+  Task<void> check_files();
+  Task<void> examine_file(ShardFileId id);
   Task<void> run_pass();
   void end_pass();
   Task<Result<void>> scrub_file(ShardFileId id);
@@ -89,6 +95,9 @@ class Scrubber {
   bool has_new_pass_ = false;  // it replaces the pass that run() is working on
 
   std::set<ShardFileId> rechecks_;
+  std::set<ShardFileId> recovered_files_;
+  std::vector<ShardFileId> unchecked_files_;  // those that existed at the opening
+  bool has_passes_started_ = false;
   CurrentFile file_;
   std::set<ShardKey> unqueued_shards_;
   std::set<std::string> damaged_journal_files_;  // of this pass

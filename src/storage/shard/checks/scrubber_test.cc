@@ -104,6 +104,30 @@ TEST_F(ScrubSchedule, a_read_starts_a_pass_that_also_covers_the_open_file) {
   EXPECT_EQ(status().fault_count, 1U);
 }
 
+TEST_F(ScrubSchedule, each_opening_finds_truncated_and_cleared_files) {
+  machine_.options.newest_files_checked = 1;
+  ASSERT_TRUE(machine_.run(machine_.store->close()));
+  auto& truncated = *machine_.disk.live_names.at(locate(0).first);
+  auto& cleared = *machine_.disk.live_names.at(locate(5).first);
+  truncated.durable = truncated.live = truncated.live.substr(0, 16'384);
+  cleared.durable = cleared.live = std::string(cleared.live.size(), '\0');
+  ASSERT_TRUE(machine_.open());
+  EXPECT_FALSE(status().is_checking);
+  EXPECT_TRUE(after(2s).is_suspect);
+  EXPECT_EQ(queue_.size(), 8U);
+  EXPECT_TRUE(queue_.contains(key_of(0)) && queue_.contains(key_of(5)));
+}
+
+TEST_F(ScrubSchedule, the_check_after_a_crash_is_reported_until_it_completes) {
+  restart();
+  EXPECT_TRUE(after(10ms).is_checking);
+  ASSERT_TRUE(machine_.run(machine_.store->close()));
+  ASSERT_TRUE(machine_.open());
+  EXPECT_TRUE(status().is_checking);
+  EXPECT_FALSE(after(10s).is_checking);
+  EXPECT_FALSE(status().is_suspect);
+}
+
 TEST_F(ScrubSchedule, a_shard_with_several_damaged_segments_is_reported_once) {
   constexpr std::uint64_t kWriteId = 100;
   ASSERT_TRUE(machine_.run(testing::write_shard(

@@ -7,6 +7,7 @@
 #include "shard/drives/drive_budgets.h"
 #include "shard/drives/drive_set_parts.h"
 #include "shard/drives/drive_size.h"
+#include "shard/drives/replaced_drive.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
@@ -19,7 +20,7 @@ constexpr std::uint64_t kReopenFreeBytes = 16u << 20;
 
 std::string problem_of(const Error& error, std::string otherwise) {
   if (error.code != ErrorCode::NoSpace) return otherwise;
-  return "its file system is full. Free some space, and the drive returns without a restart";
+  return kOutOfSpace;
 }
 
 }  // namespace
@@ -157,6 +158,7 @@ Task<void> DriveSet::open_drive(Drive* drive) {
     // give_up() has recorded this in the list.
     if (std::exchange(drive->is_given_up, false)) drive->is_unreconciled = true;
     drive->open_error.reset();
+    drive->is_closed = false;
     if (!drive->is_silent) drive->problem.clear();
     drive->store = std::move(*opened);
     const DriveStatus status = drive->store->status();
@@ -252,8 +254,10 @@ Task<void> DriveSet::watch_space(Drive* drive) {
     if (is_time) next_look = env_.clock.now() + kSpaceInterval;
     if (closed_ || drive->is_former) co_return;
     if (is_time && takes_part(*drive)) co_await verify_identity(drive);
-    if (is_time && drive->access && !drive->is_taken_out) co_await drive->access->tend();
+    if (is_time && drive->access && !drive->is_taken_out && !drive->is_closed)
+      co_await drive->access->tend();
     if (is_time || drive->is_told || drive->open_error) co_await look_after(drive);
+    if (is_time) co_await close_if_lost(drive);
     if (is_time) co_await retry_if_absent(drive);
   }
 }
@@ -357,6 +361,20 @@ Task<Result<void>> DriveSet::give_up(Drive* drive) {
                         {"reason", drive->problem}});
   if (on_change) on_change();
   co_return Result<void>{};
+}
+
+// Until now, its index has told which shards it holds. A full drive returns by itself.
+Task<void> DriveSet::close_if_lost(Drive* drive) {
+  const bool is_full = drive->open_error && drive->open_error->code == ErrorCode::NoSpace;
+  if (closed_ || drive->is_former || drive->is_closed || drive->is_opening || is_full ||
+      !drive->is_told || takes_part(*drive) || changes_.available() == 0 ||
+      env_.clock.now() < drive->failed_at + options_.give_up_after)
+    co_return;
+  (void)co_await changes_.acquire(1, kNever);
+  const SemaphoreHold one_at_a_time{changes_, 1};
+  if (drive->store != nullptr) (void)co_await drive->store->close();
+  drive->lock.reset();
+  drive->is_closed = true;
 }
 
 // ---- what is known of them

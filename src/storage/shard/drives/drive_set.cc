@@ -116,6 +116,8 @@ std::vector<DriveInfo> DriveSet::drives() const {
       info.is_slow = drive->slowness.is_slow() || drive->probe.is_persistently_slow();
       info.has_slow_syncs = drive->probe.is_slow();
     }
+    info.has_io_errors =
+        info.state == DriveState::failed && drive->store != nullptr && !drive->is_absent;
     info.is_unreconciled = drive->is_unreconciled;
     info.is_given_up = drive->is_given_up;
     info.is_leaving = drive->part.is_leaving;

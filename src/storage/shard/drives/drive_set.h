@@ -69,6 +69,9 @@ struct DriveInfo {
   bool is_slow = false;
   Pool pool{};                  // also known while the drive is missing or failed
   bool has_slow_syncs = false;  // uploads prefer other drives; see SyncProbe
+  bool has_io_errors = false;   // it failed in use, and is still mounted; only of this node
+  // It has I/O errors, and its disk cannot be unmounted while its node runs.
+  bool has_data_directory = false;
 };
 
 // The drive works, but damage was found on it, and the repair queue may not have all of it yet. It
@@ -125,6 +128,7 @@ struct DriveSetOptions {
 // cannot tell, what would be NotFound is Unavailable. After `give_up_after` it is given up, unless
 // it is the last: what it held is NotFound from then on, so that it is made again on the others.
 // Order of writes: the list says that it is to be reconciled should it come back, then it is so.
+// Its files are closed then, also those of the last drive, so that its disk can be unmounted.
 // A failed index is rebuilt first. A drive that failed for lack of space returns when it has some.
 // One that does not answer at all is taken out, and everybody who waits for it is answered.
 class DriveSet final : public LocalShards {
@@ -230,6 +234,7 @@ class DriveSet final : public LocalShards {
   bool may_reopen(const Drive& drive) const;
   bool may_give_up(const Drive& drive) const;
   Task<Result<void>> give_up(Drive* drive);
+  Task<void> close_if_lost(Drive* drive);
   Task<Result<void>> set_listed(std::vector<DriveId> drives, bool is_unreconciled);
   Task<void> look_after(Drive* drive);
   Task<void> verify_identity(Drive* drive);

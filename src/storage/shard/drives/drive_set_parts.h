@@ -43,6 +43,7 @@ struct DriveSet::Drive {
   bool is_claimed = false;     // its identity was found or created
   bool is_absent = false;      // its identity was unreadable at the start, or has vanished
   bool is_given_up = false;
+  bool is_closed = false;                  // it has failed, and holds no descriptor
   bool is_former = false;                  // let go: the node does not have it any more
   Instant failed_at;                       // once is_told
   std::optional<Instant> index_failed_at;  // the last time; its stored index is not used again

@@ -14,6 +14,12 @@ inline bool replaces_earlier_drive(const DriveInfo& drive) {
   return drive.problem == kReplacesDrive;
 }
 
+// Likewise, of a drive that failed to open.
+inline constexpr const char* kOutOfSpace =
+    "its file system is full. Free some space, and the drive returns without a restart";
+
+inline bool is_out_of_space(const DriveInfo& drive) { return drive.problem == kOutOfSpace; }
+
 inline std::string fault_of(const DriveInfo& drive) {
   return replaces_earlier_drive(drive) ? std::string{} : drive.problem;
 }

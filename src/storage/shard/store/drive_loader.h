@@ -23,6 +23,7 @@ struct LoadedDrive {
   RebuildProgress rebuilt;  // no files: the index was kept
   std::uint64_t replayed_file_count = 0;
   std::vector<DriveRun> ended_runs;
+  std::set<ShardFileId> recovered_files;  // a crash had left them unsealed
   // The index lacks the new run or the live counts, so the drive must not be written.
   std::optional<Error> write_error;
 };

@@ -180,6 +180,7 @@ Task<Result<FoundFile>> FileRecovery::seal(ShardFileId id, std::shared_ptr<File>
   PREDA_CO_CHECK(co_await file->write(offset, BufferChain{std::move(aligned).freeze()}));
   PREDA_CO_CHECK(co_await file->sync());
   FoundFile found{id, offset + bytes.size(), footer.totals()};
+  found.is_recovered = true;
   found.trailer.file_id = id;
   found.trailer.footer_offset_bytes = offset;
   PREDA_CO_TRY(const Buffer last,

@@ -17,7 +17,8 @@ struct FoundFile {
   ShardFileId id;
   std::uint64_t size_bytes = 0;
   Trailer trailer;
-  bool has_trailer = true;  // a good one
+  bool has_trailer = true;    // a good one
+  bool is_recovered = false;  // it had none, and was sealed now
 };
 
 // The ids of the shard files in a drive's directory, sorted.

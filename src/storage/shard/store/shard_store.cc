@@ -95,6 +95,7 @@ Task<Result<void>> ShardStore::recover() {
   };
   DriveLoader loader{env_, options_, collect};
   PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
+  const auto identity = co_await load_file_times(env_.files, options_->directory + "/drive.id");
   index_ = std::move(loaded.index);
   rebuilt_ = loaded.rebuilt;
   ended_runs_ = std::move(loaded.ended_runs);
@@ -108,6 +109,10 @@ Task<Result<void>> ShardStore::recover() {
   tasks_.spawn(writer_->run_index_flushes());
   start_upkeep();
   start_scrubber(std::move(scrub_record), found);
+  if (options_->run_scrub) {
+    scrubber_->note_opening(std::move(loaded.recovered_files), identity ? identity->created_ms : 0);
+    tasks_.spawn(scrubber_->run());
+  }
   co_return Result<void>{};
 }
 
@@ -140,7 +145,6 @@ void ShardStore::start_scrubber(ScrubRecord record, const std::vector<Damage>& f
     else
       scrubber_->recheck(damage.file_id);
   }
-  if (options_->run_scrub) tasks_.spawn(scrubber_->run());
 }
 
 bool ShardStore::is_in_use() const {
@@ -238,6 +242,7 @@ void ShardStore::note_error(DriveErrorKind kind, const Error& error) {
 }
 
 void ShardStore::take_out(Error reason) {
+  if (closed_) return;
   writer_->fail_index(std::move(reason));
   compactor_->stop();
   scrubber_->stop();
