@@ -17,8 +17,8 @@ namespace predastore::repair {
 // Of the working drives of a node in one pool.
 struct NodeCapacity {
   std::uint32_t drives = 1;  // 0: the node cannot serve its shards of the pool
-  std::uint64_t live_bytes = 0;
-  std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
+  // The bytes that rebuilds may still put on each drive; see shard::room_for_moves().
+  std::map<ShortDriveId, std::uint64_t> rooms{};
   std::uint32_t open_drives = std::numeric_limits<std::uint32_t>::max();  // that accept new shards
   bool is_near_full = false;
   std::uint64_t swept_bytes = 0;  // that its sweep has freed since it started

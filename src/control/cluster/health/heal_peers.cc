@@ -28,9 +28,9 @@ repair::NodeCapacity capacity_of(const NodeStatus& status, Pool pool,
     serves = true;
     if (drive.state == shard::DriveState::rebuilding) continue;
     ++working;
-    capacity.live_bytes += drive.status.live_bytes;
+    std::uint64_t& room_bytes = capacity.rooms[shard::short_id(drive.id)];
     if (drive.is_leaving) continue;
-    capacity.room_bytes += shard::room_for_moves(drive, access.near_full_share, access.full_share);
+    room_bytes += shard::room_for_moves(drive, access.near_full_share, access.full_share);
     if (drive.state != shard::DriveState::full) ++open;
     has_ample_space = has_ample_space || drive.state == shard::DriveState::ok;
   }

@@ -369,10 +369,6 @@ Result<RepairAnswer> ChunkRepair::not_rebuilt(const ChunkLayout& layout, const E
                         found.shards_good < std::size_t{layout.rs.data_shards};
   const bool is_hopeless = error.code == ErrorCode::Corruption || is_short;
   if (!is_hopeless || error.code == ErrorCode::Conflict) return error;
-  if (found.is_thorough) {
-    telemetry::log_error("failed to repair a chunk: too many shards are damaged",
-                         {{"object", to_hex(layout.object_id.span().last(8))}});
-  }
   answer.outcome = RepairOutcome::unrepairable;
   return answer;
 }

@@ -18,6 +18,15 @@ bool has_shard_on(const ChunkLayout& layout, NodeId node) {
   });
 }
 
+// Time or space may not suffice for all chunks. The first pass therefore omits those with the most
+// redundancy that a chunk can have left, unless all chunks have the same.
+std::optional<int> urgency_limit(const std::set<RsConfig>& schemes, std::size_t out_count) {
+  if (schemes.empty()) return std::nullopt;
+  const auto [weakest, strongest] = std::ranges::minmax(schemes, {}, &RsConfig::parity_shards);
+  if (out_count == 1 && weakest.parity_shards == strongest.parity_shards) return std::nullopt;
+  return strongest.parity_shards - 1;
+}
+
 std::string outage_token(const std::set<NodeId>& out) {
   std::string token;
   for (const NodeId node : out) token += meta::settings::id_of(node);
@@ -65,7 +74,7 @@ Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
   }
   Pass& pass = *scan->pass;
   // A pass with repairs is followed by another, which finds the chunks that `ready` had.
-  if (!pass.is_urgent && !pass.is_scanned && pass.chunks_repaired > 0) {
+  if (!pass.urgent_below && !pass.is_scanned && pass.chunks_repaired > 0) {
     const PassRecord record{
         outage_token(planner_.out),
         pass.after,
@@ -94,14 +103,15 @@ Task<Result<void>> Evacuation::start_pass(NodeId node, Scan* scan) {
       "evacuate/" + planner_.ring().pool().name() + "/" + meta::settings::id_of(node));
   PREDA_CO_TRY(PassRecord stored, co_await scan->position->load(outage_token(planner_.out)));
   const bool is_first = std::exchange(scan->is_first_pass, false) && stored.cursor.empty();
-  scan->pass = Pass{.is_urgent = is_first && scans_.size() > 1,
-                    .after = std::move(stored.cursor),
-                    .started_at = clock_.now(),
-                    .layouts_total = topology.layout_count,
-                    .layouts_scanned = stored.counts[0],
-                    .chunks_found = stored.counts[1],
-                    .bytes_found = stored.counts[2],
-                    .chunks_repaired = stored.counts[3]};
+  scan->pass =
+      Pass{.urgent_below = is_first ? urgency_limit(topology.schemes, scans_.size()) : std::nullopt,
+           .after = std::move(stored.cursor),
+           .started_at = clock_.now(),
+           .layouts_total = topology.layout_count,
+           .layouts_scanned = stored.counts[0],
+           .chunks_found = stored.counts[1],
+           .bytes_found = stored.counts[2],
+           .chunks_repaired = stored.counts[3]};
   co_return Result<void>{};
 }
 
@@ -116,8 +126,12 @@ void Evacuation::take(NodeId node, ChunkLayout layout, Scan& scan) const {
   chunk.item.layout = std::move(layout);
   chunk.redundancy = planner_.redundancy_of(chunk.item);
   chunk.is_queued = false;
-  if (scan.pass->is_urgent && chunk.redundancy + 1 >= chunk.item.layout.rs.parity_shards) return;
-  if (!planner_.order_for(chunk.item).relocations.empty()) scan.ready.push_back(std::move(chunk));
+  if (scan.pass->urgent_below && chunk.redundancy >= *scan.pass->urgent_below) return;
+  if (!planner_.order_for(chunk.item).relocations.empty()) {
+    scan.ready.push_back(std::move(chunk));
+  } else if (planner_.lacks_only_space(chunk.item)) {
+    scan.pass->lacks_space = true;
+  }
 }
 
 // Passes continue after a clean one, because a stalled upload may still commit a shard that it
@@ -125,7 +139,7 @@ void Evacuation::take(NodeId node, ChunkLayout layout, Scan& scan) const {
 void Evacuation::end_pass(Scan& scan) const {
   const Pass pass = *std::move(scan.pass);
   scan.pass.reset();
-  if (pass.is_urgent || pass.chunks_repaired > 0) {
+  if (pass.urgent_below || pass.chunks_repaired > 0) {
     scan.result.reset();
     scan.delay = {};
     return;
@@ -133,6 +147,7 @@ void Evacuation::end_pass(Scan& scan) const {
   const Instant now = clock_.now();
   scan.chunks_stuck = pass.chunks_found;
   scan.result = pass.chunks_found == 0 ? OutageState::rebuilt : OutageState::incomplete;
+  if (pass.lacks_space) scan.result = OutageState::no_space;
   scan.delay = std::min(kPassDelayMax, std::max(options_.retry_min, 2 * scan.delay));
   scan.next_pass = now + scan.delay;
   if (pass.chunks_found == 0) scan.next_pass += kRestAfterCleanPass * (now - pass.started_at);

@@ -40,7 +40,8 @@ class Evacuation {
 
  private:
   struct Pass {
-    bool is_urgent = false;  // takes only chunks that lack several shards
+    // The pass takes only chunks with less redundancy.
+    std::optional<int> urgent_below{};
     bool is_scanned = false;
     std::string after;
     Instant started_at{};
@@ -49,6 +50,7 @@ class Evacuation {
     std::uint64_t chunks_found = 0;
     std::uint64_t bytes_found = 0;
     std::uint64_t chunks_repaired = 0;
+    bool lacks_space = false;
   };
   struct Scan {
     std::optional<Pass> pass;

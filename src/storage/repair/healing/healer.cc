@@ -18,7 +18,10 @@ constexpr std::size_t kBatchChunksMin = 8;
 constexpr std::size_t kBatchChunksPerDrive = 64;
 constexpr std::size_t kRemoteBatchChunks = 32;     // each holds a stream to another node
 constexpr std::uint64_t kBatchingFromChunks = 64;  // fewer are repaired sooner by all nodes
-constexpr Duration kBatchFillTime = 1s;  // when a rate limit or the budget paces the chunks
+// A round ends after this much work on hopeless chunks, so that new damage does not wait.
+constexpr Duration kHopelessPerRound = 1s;
+constexpr std::size_t kDeferralsPerTurn = 256;  // without yielding to the loop
+constexpr Duration kBatchFillTime = 1s;         // when a rate limit or the budget paces the chunks
 
 std::uint64_t rebuilt_shard_bytes(const PendingChunk& chunk) {
   return chunk.item.layout.size_bytes / chunk.item.layout.rs.data_shards;
@@ -32,16 +35,13 @@ std::set<NodeId> full_nodes(const NodeCapacities& capacities) {
   return full;
 }
 
-std::size_t count_offline_drives(const NodeCapacities& capacities) {
-  std::size_t count = 0;
-  for (const auto& [node, capacity] : capacities) count += capacity.offline_drives;
-  return count;
-}
-
-std::size_t count_working_drives(const NodeCapacities& capacities) {
-  std::size_t count = 0;
-  for (const auto& [node, capacity] : capacities) count += capacity.drives;
-  return count;
+// Whether a drive was added, has returned, or is no longer waited for.
+bool has_drive_news(const NodeCapacities& before, const NodeCapacities& now) {
+  return std::ranges::any_of(now, [&before](const auto& node) {
+    const auto last = before.find(node.first);
+    return last == before.end() || node.second.drives > last->second.drives ||
+           node.second.offline_drives < last->second.offline_drives;
+  });
 }
 
 // The shards of a drive that was given up are NotFound, although the drive may return with them.
@@ -75,6 +75,8 @@ struct Healer::Round {
   int open_redundancy = 0;  // of all their chunks
   Instant opened_at{};
   std::set<NodeId> batch_workers;
+  std::size_t deferred = 0;
+  Result<RepairSettings> settings = ErrorCode::Unavailable;  // read for the first small chunk
 };
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
@@ -117,7 +119,7 @@ Task<Result<void>> Healer::run_once() {
 }
 
 Task<Result<std::size_t>> Healer::heal_once() {
-  backlog_.invalidate();
+  backlog_.doubt_losses();
   co_return co_await round();
 }
 
@@ -125,9 +127,10 @@ Task<Result<std::size_t>> Healer::round() {
   PREDA_CO_CHECK(co_await refresh());
   if (progress_.is_paused) {
     PREDA_CO_CHECK(co_await resume_progress());
-    backlog_.invalidate();
+    backlog_.doubt_losses();
     co_return std::size_t{0};
   }
+  if (std::exchange(has_drive_arrived_, false)) backlog_.doubt_losses();
   if (std::exchange(have_nodes_changed_, false)) {
     backlog_.invalidate();  // what had to wait for a node may have it now
     for (auto& [pool, each] : pools_) each.evacuation.retry_now();
@@ -156,6 +159,7 @@ Task<Result<std::size_t>> Healer::round() {
   }
   const std::size_t repaired = co_await work_off();
   co_await store_progress();
+  if (!is_stopping()) co_await backlog_.log_losses();
   co_return repaired;
 }
 
@@ -211,10 +215,12 @@ Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
   Outages& outages =
       pools_.try_emplace(pool, env_.clock, options_, meta_, planner).first->second.outages;
   std::set<NodeId> up = serving_nodes(up_, capacities);
-  if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities) ||
-      count_offline_drives(capacities) < count_offline_drives(planner.capacities) ||
-      count_working_drives(capacities) > count_working_drives(planner.capacities))
+  if (!std::ranges::includes(planner.up, up) || has_drive_news(planner.capacities, capacities))
+    has_drive_arrived_ = true;
+  if (has_drive_arrived_ || up != planner.up ||
+      full_nodes(capacities) != full_nodes(planner.capacities))
     have_nodes_changed_ = true;
+  planner.expire_charges(env_.clock.now());
   planner.up = std::move(up);
   planner.capacities = std::move(capacities);
   RingRecord ring;
@@ -326,35 +332,49 @@ Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
 Task<std::size_t> Healer::work_off() {
   const Instant began = env_.clock.now();
   Round work_round{env_};
-  Result<RepairSettings> settings = ErrorCode::Unavailable;  // read for the first small chunk
-  for (;;) {
+  Instant hopeless_until = kNever;
+  while (env_.clock.now() < hopeless_until) {
     const bool is_over = co_await is_round_over(began);
     if (is_over) break;
     std::optional<PendingChunk> chunk = next_chunk();
     if (!chunk) break;
-    if (chunk->redundancy != work_round.open_redundancy ||
-        env_.clock.now() >= work_round.opened_at + kBatchFillTime)
-      co_await start_open_batches(&work_round);
-    const RepairPlanner& planner = planners_.of(chunk->item);
-    Work work;
-    work.order = planner.order_for(chunk->item);
-    work.may_return = may_be_on_offline_drive(planner, chunk->item.layout);
-    work.chunk = *std::move(chunk);
-    Destinations to{destinations_of(work.chunk, work.order), work.chunk.item.layout.pool};
-    std::ranges::sort(to.first);
-    co_await pace(work.chunk, &work.order);
-    const bool is_small = is_batchable(work.chunk, to);
-    if (is_small && !settings) settings = co_await fetch_repair_settings(&meta_, call_deadline());
-    if (is_small && is_written_quickly(work.chunk, settings)) {
-      co_await add_to_batch(std::move(work), std::move(to), &work_round);
-    } else {
-      const bool is_started = co_await start_one(std::move(work), std::move(to), &work_round);
-      if (!is_started) break;
-    }
+    if (chunk->is_hopeless)
+      hopeless_until = std::min(hopeless_until, env_.clock.now() + kHopelessPerRound);
+    const bool has_workers = co_await dispatch(*std::move(chunk), &work_round);
+    if (!has_workers) break;
   }
   co_await start_open_batches(&work_round);
   (void)co_await work_round.tasks.join();
   co_return work_round.repaired;
+}
+
+// False if no node can work. `round` is the caller's, which waits for all its tasks; likewise
+// below.
+Task<bool> Healer::dispatch(PendingChunk chunk, Round* round) {
+  if (chunk.redundancy != round->open_redundancy ||
+      env_.clock.now() >= round->opened_at + kBatchFillTime)
+    co_await start_open_batches(round);
+  RepairPlanner& planner = planners_.by_pool[chunk.item.layout.pool];
+  Work work{std::move(chunk), {}};
+  const meta::RepairItem& item = work.chunk.item;
+  work.order = planner.order_for(item);
+  if (work.chunk.is_queued && !work.order.has_work() && !planner.is_workable(item)) {
+    backlog_.defer();
+    if (++round->deferred % kDeferralsPerTurn == 0) (void)co_await sleep_for(1ms);
+    co_return true;
+  }
+  work.chunk.may_return = may_be_on_offline_drive(planner, item.layout);
+  Destinations to{destinations_of(work.chunk, work.order), item.layout.pool};
+  std::ranges::sort(to.first);
+  co_await pace(work.chunk, &work.order);
+  if (work.chunk.redundancy >= 0) planner.charge(item, work.order);
+  const bool is_small = is_batchable(work.chunk, to);
+  if (is_small && !round->settings)
+    round->settings = co_await fetch_repair_settings(&meta_, call_deadline());
+  if (!is_small || !is_written_quickly(work.chunk, round->settings))
+    co_return co_await start_one(std::move(work), std::move(to), round);
+  co_await add_to_batch(std::move(work), std::move(to), round);
+  co_return true;
 }
 
 // The first destination repairs a batch. A chunk that failed there gets another worker.
@@ -366,7 +386,6 @@ bool Healer::is_batchable(const PendingChunk& chunk, const Destinations& to) con
          backlog_.failed_worker(chunk.item.layout) != to.first.front();
 }
 
-// `round` is the caller's, which waits for all its tasks; likewise below.
 Task<void> Healer::add_to_batch(Work work, Destinations to, Round* round) {
   if (round->open_batches.empty()) round->opened_at = env_.clock.now();
   round->batch_workers.insert(to.first.front());
@@ -464,9 +483,6 @@ Task<void> Healer::run_one(Work work, NodeId worker, Destinations to, Round* rou
 
 void Healer::note(Work work, NodeId worker, Result<RepairAnswer> answer, Round& round) {
   PendingChunk& chunk = work.chunk;
-  if (work.may_return && answer && answer->outcome == RepairOutcome::unrepairable &&
-      answer->shards_good < answer->shards_needed)
-    answer->outcome = RepairOutcome::waiting;
   if (answer && answer->outcome == RepairOutcome::repaired) {
     const Instant now = env_.clock.now();
     ++round.repaired;

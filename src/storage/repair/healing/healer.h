@@ -75,7 +75,6 @@ class Healer final : public PeriodicTask {
   struct Work {
     PendingChunk chunk;
     RepairOrder order;
-    bool may_return = false;  // a shard may be on an offline drive
   };
   // The nodes that receive the rebuilt shards of a chunk, and its pool.
   using Destinations = std::pair<std::vector<NodeId>, Pool>;
@@ -89,6 +88,7 @@ class Healer final : public PeriodicTask {
   Evacuation* most_urgent_evacuation();
   std::optional<PendingChunk> next_chunk();
   Task<std::size_t> work_off();
+  Task<bool> dispatch(PendingChunk chunk, Round* round);
   bool is_batchable(const PendingChunk& chunk, const Destinations& to) const;
   Task<void> add_to_batch(Work work, Destinations to, Round* round);
   Task<void> start_open_batches(Round* round);
@@ -132,6 +132,7 @@ class Healer final : public PeriodicTask {
   std::optional<std::uint64_t> stored_chunks_done_;  // none until this leader has read it
   std::map<Pool, PoolOutages> pools_;
   bool have_nodes_changed_ = false;                       // since the round began
+  bool has_drive_arrived_ = false;                        // likewise
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair
 };
 

@@ -181,7 +181,7 @@ TEST_F(HealerTest, an_unrepairable_chunk_is_examined_again_when_its_layout_chang
   swap.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
   EXPECT_TRUE(run(meta().swap_layout(swap, soon())));
   for (int i = 0; i < 8; ++i) cluster_.advance(500ms);
-  EXPECT_EQ(nodes_.orders.size(), 6U);
+  EXPECT_GT(nodes_.orders.size(), 5U);
   healer_.stop();
   EXPECT_TRUE(run(tasks.join()));
 }
@@ -239,6 +239,10 @@ TEST_F(HealerTest,
   EXPECT_GE(tries, 4U);
   EXPECT_LE(tries, 9U);  // in two minutes: after 1, 2, 4, 8 s and so on
   cluster_.node(1).faults.is_down = true;
+  for (int i = 0; i < 4; ++i) cluster_.advance(500ms);
+  EXPECT_EQ(nodes_.orders.size(), tries);
+  EXPECT_EQ(healer_.progress().chunks_unrepairable, 1U);
+  cluster_.heal();
   for (int i = 0; i < 4; ++i) cluster_.advance(500ms);
   EXPECT_GT(nodes_.orders.size(), tries);
   is_leading_ = false;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/fit.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -31,30 +30,6 @@ std::set<RsConfig> schemes_in(const meta::Topology& topology, Pool pool) {
   return schemes;
 }
 
-// In a small ring, a node with a shard of nearly every chunk has a weight far above its share.
-std::map<NodeId, double> data_shares_of(const RingRecord& ring, const std::set<RsConfig>& schemes) {
-  constexpr std::size_t kSmallRingSlots = 24;
-  const bool is_fitted =
-      std::ranges::count(ring.slots, WeightSource::fitted, &RingSlot::weight_source) > 0;
-  if (!is_fitted || schemes.empty() || ring.slots.size() > kSmallRingSlots) return weights_of(ring);
-  return ring::node_shares(ring, std::ranges::max(schemes, {}, &RsConfig::width));
-}
-
-// The node cannot report its usage, so that is estimated from the others and the weights.
-bool has_room_for(const OutageFacts& facts, NodeId node) {
-  auto weights = data_shares_of(facts.ring, facts.schemes);
-  double live_bytes = 0;
-  double room_bytes = 0;
-  double weight_sum = 0;
-  for (const auto& [other, capacity] : facts.nodes.capacities) {
-    if (!facts.nodes.up.contains(other) || !weights.contains(other)) continue;
-    live_bytes += static_cast<double>(capacity.live_bytes);
-    room_bytes += static_cast<double>(capacity.room_bytes);
-    weight_sum += weights[other];
-  }
-  return live_bytes * weights[node] <= room_bytes * weight_sum;
-}
-
 }  // namespace
 
 std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
@@ -69,7 +44,6 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
     return can_rebuild_any(rs, {.total = weights.size(), .up = up_count});
   };
   if (std::ranges::none_of(facts.schemes, fits)) return OutageState::too_few_nodes;
-  if (!outage.has_started && !has_room_for(facts, node)) return OutageState::no_space;
   return std::nullopt;
 }
 

@@ -170,15 +170,19 @@ TEST_F(OutageTest, a_returned_node_is_refilled_again_after_its_sweep) {
   EXPECT_EQ(run(meta().jobs(soon())).value().size(), 2U);
 }
 
-TEST_F(OutageTest, nothing_moves_without_space_for_the_node) {
-  for (std::uint64_t id = 1; id <= 5; ++id)
-    nodes_.capacity_of[NodeId{id}] = {1, 1'000'000, 200'000};
+TEST_F(OutageTest, shards_that_would_take_the_reserve_wait_for_space) {
+  const std::size_t held = shards_on(2);
+  for (std::uint64_t id = 1; id <= 5; ++id) nodes_.capacity_of[NodeId{id}] = {};
+  nodes_.capacity_of[NodeId{5}].rooms[ShortDriveId{5}] = kChunkBytes * 3 / 4;  // one shard
   stop(2);
   heal_after(2h);
+  EXPECT_EQ(shards_on(2), held - 1);
+  nodes_.capacity_of[NodeId{5}].rooms.clear();
+  heal_after(1min);
   EXPECT_EQ(state_of(2), OutageState::no_space);
-  EXPECT_TRUE(nodes_.orders.empty());
-  nodes_.capacity_of[NodeId{5}].room_bytes = 400'000;
-  heal_after(1s);
+  for (auto& [node, capacity] : nodes_.capacity_of)
+    capacity.rooms[ShortDriveId{node.value()}] = 1U << 20;
+  heal_after(1min);
   EXPECT_EQ(state_of(2), OutageState::rebuilt);
 }
 

@@ -10,6 +10,9 @@ namespace {
 
 constexpr std::size_t kTrialsMax = 100'000;
 constexpr std::uint32_t kUrgentAttempts = 3;  // one or two failures may be transient
+// Chunks that seem unreadable are examined first, so that `status` reports a loss quickly. More
+// than this many come last, because they would delay the chunks that can be repaired.
+constexpr std::size_t kUrgentSuspectsMax = kDamagedChunksMax;
 constexpr std::size_t kLastLevel = kRedundancyLevels - 1;
 // The pause between surveys, per queued chunk. Reading an entry takes about 5 µs.
 constexpr Duration kSurveyPause = 1ms;
@@ -24,6 +27,7 @@ void subtract(std::uint64_t& count, std::uint64_t amount) { count -= std::min(co
 }  // namespace
 
 Task<Result<void>> RepairBacklog::update(std::uint64_t queue_length, FeatureLevel level) {
+  if (lost_.start_periodic_retry()) is_invalid_ = true;
   if (options_.feed == nullptr || level < feature::kDistributedRepair) co_return co_await survey();
   // Taken before a survey, which then sees at least these entries.
   meta::RepairFeed::Batch batch = options_.feed->take();
@@ -53,7 +57,11 @@ void RepairBacklog::invalidate() {
     trial.next_try = clock_.now();
     trial.attempts = 0;
   }
-  progress_.chunks_unconfirmed = progress_.chunks_unrepairable;
+}
+
+void RepairBacklog::doubt_losses() {
+  invalidate();
+  lost_.doubt_all();
 }
 
 void RepairBacklog::clear() {
@@ -61,6 +69,8 @@ void RepairBacklog::clear() {
   ready_ = {};
   trials_.clear();
   retries_.clear();
+  lost_.clear();
+  loss_log_.clear();
   is_invalid_ = true;
 }
 
@@ -84,6 +94,7 @@ Task<Result<void>> RepairBacklog::survey() {
   progress_.chunks_waiting = 0;
   progress_.chunks_by_redundancy = {};
   for (auto& [key, trial] : trials_) trial.is_counted = false;
+  lost_.begin_survey();
   for (std::string after;;) {
     PREDA_CO_TRY(std::vector<meta::RepairItem> page, co_await read_page(after));
     if (!page.empty()) after = backlog_key(page.back().layout);
@@ -91,9 +102,7 @@ Task<Result<void>> RepairBacklog::survey() {
     if (page.size() < options_.page_items) break;
   }
   std::erase_if(trials_, [this](const auto& each) { return each.second.survey != survey_count_; });
-  progress_.chunks_unrepairable = progress_.chunks_unconfirmed = 0;
-  progress_.damaged.clear();
-  for (const auto& [key, trial] : trials_) report_damage(trial);
+  lost_.end_survey();
   is_invalid_ = false;
   surveyed_at_ = clock_.now();
   co_return Result<void>{};
@@ -127,41 +136,34 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
     progress_.bytes_left += layout.size_bytes;
     ++progress_.chunks_by_redundancy[level_of(redundancy)];
   }
-  const auto found = trials_.find(backlog_key(layout));
-  if (found == trials_.end()) {
-    if (planners_.of(chunk.item).is_workable(chunk.item)) return add_ready(std::move(chunk));
-    if (is_new) ++progress_.chunks_waiting;
+  const LostChunks::Standing standing = lost_.observe(layout);
+  if (standing == LostChunks::Standing::resting) return;
+  chunk.is_hopeless = standing == LostChunks::Standing::due;
+  if (!planners_.of(chunk.item).is_workable(chunk.item)) {
+    trials_.erase(backlog_key(layout));
+    if (is_new && !chunk.is_hopeless) ++progress_.chunks_waiting;
     return;
   }
+  const auto found = trials_.find(backlog_key(layout));
+  if (found == trials_.end()) return add_ready(std::move(chunk));
   Trial& trial = found->second;
   trial.survey = survey_count_;
-  // After a restore, the Adopter adds shards to chunks that seemed lost.
-  if (trial.outcome == RepairOutcome::unrepairable && trial.generation != layout.generation) {
-    uncount(trial);
-    withdraw_damage(trial);
-    trial.outcome = RepairOutcome::waiting;
-    trial.attempts = 0;
-    trial.next_try = clock_.now();
-  }
   if (clock_.now() >= trial.next_try) return add_ready(std::move(chunk));
   if (!trial.is_counted) schedule_retry(std::move(chunk), trial);
 }
 
-// If there are many such chunks, one of them is always due. As the most urgent work, their retries
-// would starve every other chunk.
 bool RepairBacklog::is_hopeless(const PendingChunk& chunk, const std::string& key) const {
-  const auto found = trials_.find(key);
-  if (found == trials_.end()) return chunk.redundancy < 0 && trials_.size() >= kTrialsMax;
-  const Trial& trial = found->second;
-  if (trial.attempts < kUrgentAttempts) return false;
-  return trial.outcome == RepairOutcome::unrepairable ||
-         (chunk.redundancy < 0 && trial.delay >= options_.retry_max);
+  if (chunk.redundancy >= 0) return false;
+  const auto trial = trials_.find(key);
+  return ready_.front().size() >= kUrgentSuspectsMax ||
+         (trial != trials_.end() && trial->second.attempts >= kUrgentAttempts);
 }
 
 void RepairBacklog::add_ready(PendingChunk chunk) {
   std::string key = backlog_key(chunk.item.layout);
-  const std::size_t level = is_hopeless(chunk, key) ? kLastLevel : level_of(chunk.redundancy);
   for (auto& chunks : ready_) chunks.erase(key);
+  chunk.is_hopeless = chunk.is_hopeless || is_hopeless(chunk, key);
+  const std::size_t level = chunk.is_hopeless ? kLastLevel : level_of(chunk.redundancy);
   // More urgent chunks are still to be read.
   if (level > dropped_level_.value_or(level) || (cursor_ && level > cursor_->level))
     return drop(level);
@@ -210,7 +212,13 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
   const ChunkLayout& layout = chunk.item.layout;
   const RepairOutcome outcome = answer ? answer->outcome : RepairOutcome::waiting;
   const std::string key = backlog_key(layout);
-  if (const auto last = trials_.find(key); last != trials_.end()) withdraw_damage(last->second);
+  if (outcome == RepairOutcome::unrepairable) {
+    trials_.erase(key);
+    lost_.record(layout, *answer, chunk.may_return && answer->shards_good < answer->shards_needed);
+    return;
+  }
+  if (outcome == RepairOutcome::waiting && lost_.keep(layout)) return;
+  lost_.forget(layout);
   if (outcome == RepairOutcome::repaired || outcome == RepairOutcome::gone) {
     trials_.erase(key);
     subtract(progress_.chunks_left, 1);
@@ -223,18 +231,11 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
     return;
   }
   Trial& trial = trials_[key];
-  trial.outcome = outcome;
   ++trial.attempts;
-  trial.generation = layout.generation;
   trial.failed_worker = answer ? NodeId{} : worker;
   trial.delay = std::min(options_.retry_max, std::max(options_.retry_min, 2 * trial.delay));
   trial.next_try = clock_.now() + trial.delay;
   trial.survey = survey_count_;
-  if (outcome == RepairOutcome::unrepairable) {
-    trial.damaged = {layout.object_id, layout.chunk_index, answer->shards_good,
-                     answer->shards_needed};
-  }
-  report_damage(trial);
   schedule_retry(std::move(chunk), trial);
 }
 
@@ -245,27 +246,11 @@ void RepairBacklog::schedule_retry(PendingChunk chunk, Trial& trial) {
     has_missed_work_ = true;
   }
   trial.is_counted = true;
-  if (trial.outcome != RepairOutcome::unrepairable) ++progress_.chunks_waiting;
+  ++progress_.chunks_waiting;
 }
 
 void RepairBacklog::uncount(Trial& trial) {
-  if (!std::exchange(trial.is_counted, false)) return;
-  if (trial.outcome != RepairOutcome::unrepairable) subtract(progress_.chunks_waiting, 1);
-}
-
-// Damage stays reported during surveys and retries, until the outcome or the layout changes.
-void RepairBacklog::report_damage(const Trial& trial) {
-  if (trial.outcome != RepairOutcome::unrepairable) return;
-  ++progress_.chunks_unrepairable;
-  if (trial.attempts == 0) ++progress_.chunks_unconfirmed;
-  if (progress_.damaged.size() < kDamagedChunksMax) progress_.damaged.push_back(trial.damaged);
-}
-
-void RepairBacklog::withdraw_damage(const Trial& trial) {
-  if (trial.outcome != RepairOutcome::unrepairable) return;
-  subtract(progress_.chunks_unrepairable, 1);
-  if (trial.attempts == 0) subtract(progress_.chunks_unconfirmed, 1);
-  std::erase(progress_.damaged, trial.damaged);
+  if (std::exchange(trial.is_counted, false)) subtract(progress_.chunks_waiting, 1);
 }
 
 }  // namespace predastore::repair

@@ -11,6 +11,7 @@
 #include "meta/repair_service.h"
 #include "repair/healing/heal_options.h"
 #include "repair/healing/heal_status.h"
+#include "repair/healing/lost_chunks.h"
 #include "repair/healing/repair_planner.h"
 
 namespace predastore::repair {
@@ -18,7 +19,9 @@ namespace predastore::repair {
 struct PendingChunk {
   meta::RepairItem item;
   int redundancy = 0;
-  bool is_queued = true;  // false: found by Evacuation or Misplacements
+  bool is_queued = true;     // false: found by Evacuation or Misplacements
+  bool is_hopeless = false;  // probably lost, so all other work comes first
+  bool may_return = false;   // a shard may be on an offline drive
 };
 
 // The leader's view of the repair queue: the most urgent chunks that can be repaired now, the retry
@@ -31,27 +34,34 @@ struct PendingChunk {
 class RepairBacklog {
  public:
   // All outlive this. The counts of remaining chunks are kept in `progress`.
-  RepairBacklog(Clock& clock, const HealOptions& options, meta::RepairService& meta,
+  RepairBacklog(Clock& clock, const HealOptions& options, meta::MetaService& meta,
                 const PoolPlanners& planners, const StopSignal& stop, HealProgress& progress)
       : clock_(clock),
         options_(options),
         meta_(meta),
         planners_(planners),
         stop_(stop),
-        progress_(progress) {}
+        progress_(progress),
+        loss_log_(clock, meta),
+        lost_(clock, options, progress, loss_log_) {}
 
   // Collects the work for a round. No chunk may be in flight.
   Task<Result<void>> update(std::uint64_t queue_length, FeatureLevel level);
-  // After a change of the planners: the next update is a survey, and retries every chunk.
+  // After a change of the planners: the next update is a survey, and retries the failed chunks.
   void invalidate();
+  // The same, including the lost chunks.
+  void doubt_losses();
+  Task<void> log_losses() { return loss_log_.advance(); }
   // When this node stops leading.
   void clear();
 
-  // The chunk with the least redundancy. Those that keep being unreadable come last.
+  // The chunk with the least redundancy. Hopeless ones come last.
   std::optional<PendingChunk> pop();
   // None if any other work is more urgent than the next chunk.
   std::optional<int> next_redundancy() const;
   void note(PendingChunk chunk, NodeId worker, const Result<RepairAnswer>& answer);
+  // Instead of note(), for a chunk whose destination has run out of space since the update.
+  void defer() { ++progress_.chunks_waiting; }
   // The node that failed to run the last attempt, if any.
   NodeId failed_worker(const ChunkLayout& layout) const;
 
@@ -59,15 +69,12 @@ class RepairBacklog {
 
  private:
   struct Trial {
-    Generation generation{};  // of the layout that the outcome applies to
-    RepairOutcome outcome = RepairOutcome::waiting;
     Duration delay{};
     Instant next_try{};
     std::uint64_t survey = 0;    // the last one that saw the chunk
     bool is_counted = false;     // its retry is scheduled
-    std::uint32_t attempts = 0;  // since invalidate() or a change of the layout
+    std::uint32_t attempts = 0;  // since invalidate()
     NodeId failed_worker;
-    DamagedChunk damaged;
   };
   struct Cursor {
     std::size_t level = 0;
@@ -84,8 +91,6 @@ class RepairBacklog {
   void drop(std::size_t level);
   void schedule_retry(PendingChunk chunk, Trial& trial);
   void uncount(Trial& trial);
-  void report_damage(const Trial& trial);
-  void withdraw_damage(const Trial& trial);
   std::size_t ready_count() const;
 
   Clock& clock_;
@@ -94,6 +99,8 @@ class RepairBacklog {
   const PoolPlanners& planners_;
   const StopSignal& stop_;
   HealProgress& progress_;
+  LossLog loss_log_;
+  LostChunks lost_;
   // By level_of() the redundancy, and by chunk key.
   std::array<std::map<std::string, PendingChunk>, kRedundancyLevels> ready_;
   std::optional<std::size_t> dropped_level_;  // the most urgent that `ready_` had no room for

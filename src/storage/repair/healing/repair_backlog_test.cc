@@ -99,28 +99,56 @@ TEST_F(BacklogTest, a_failed_chunk_is_retried_between_surveys) {
   EXPECT_EQ(backlog_.entries_read(), 31U);
 }
 
-// One pass over the lost chunks takes longer than their backoff, so one of them is always due.
-TEST_F(BacklogTest, retries_of_lost_chunks_do_not_starve_other_work) {
-  for (const ChunkLayout& layout : queue(12, 1)) report(layout, 2);
-  const auto work = [this](int attempts) {
-    for (int i = 0; i < attempts; ++i) {
-      update();
-      PendingChunk chunk = backlog_.pop().value();
-      if (chunk.redundancy > 0) {
-        repair(std::move(chunk));
-      } else {
-        backlog_.note(std::move(chunk), NodeId{1}, RepairAnswer{RepairOutcome::unrepairable, 0, 1});
-      }
-      cluster_.advance(20s);
-    }
-  };
+TEST_F(BacklogTest, repairable_chunks_wait_behind_few_that_seem_lost_and_none_that_are) {
+  options_.list_max = 200;
+  for (const ChunkLayout& layout : queue(kDamagedChunksMax + 50, 1)) {
+    report(layout, 2);
+    report(layout, 3);
+  }
   queue(1, 1);
-  work(40);
-  EXPECT_EQ(progress_.chunks_unrepairable, 12U);
-  EXPECT_EQ(progress_.chunks_left, 12U);
-  backlog_.invalidate();
-  EXPECT_EQ(progress_.chunks_unconfirmed, 12U);
-  work(3 * 12);
+  const auto lost_before_repairable = [this] {
+    update();
+    std::size_t count = 0;
+    std::size_t before = 0;
+    while (auto chunk = backlog_.pop()) {
+      if (chunk->redundancy >= 0) before = count;
+      ++count;
+      const auto outcome =
+          chunk->redundancy < 0 ? RepairOutcome::unrepairable : RepairOutcome::waiting;
+      backlog_.note(*std::move(chunk), NodeId{1}, RepairAnswer{outcome, 0, 1});
+    }
+    EXPECT_EQ(count, kDamagedChunksMax + 51);
+    return before;
+  };
+  EXPECT_EQ(lost_before_repairable(), kDamagedChunksMax);
+  backlog_.doubt_losses();
+  EXPECT_EQ(progress_.chunks_unconfirmed, kDamagedChunksMax + 50);
+  EXPECT_EQ(lost_before_repairable(), 0U);
+  EXPECT_EQ(progress_.chunks_unconfirmed, 0U);
+}
+
+TEST_F(BacklogTest, any_number_of_lost_chunks_rest_until_a_drive_returns) {
+  constexpr std::uint32_t kCount = 150'000;
+  LossLog log{cluster_.clock(), meta()};
+  LostChunks lost{cluster_.clock(), options_, progress_, log};
+  ChunkLayout layout = queue(1, 1).front();
+  const auto count_due = [&] {
+    std::uint32_t due = 0;
+    for (std::uint32_t i = 0; i < kCount; ++i) {
+      layout.chunk_index = ChunkIndex{i};
+      if (lost.observe(layout) == LostChunks::Standing::resting) continue;
+      ++due;
+      lost.record(layout, {RepairOutcome::unrepairable, 0, 1}, false);
+    }
+    return due;
+  };
+  EXPECT_EQ(count_due(), kCount);
+  cluster_.advance(1h);
+  EXPECT_FALSE(lost.start_periodic_retry());
+  EXPECT_EQ(count_due(), 0U);
+  lost.doubt_all();
+  EXPECT_EQ(count_due(), kCount);
+  EXPECT_EQ(progress_.chunks_unrepairable, kCount);
   EXPECT_EQ(progress_.chunks_unconfirmed, 0U);
 }
 
@@ -134,7 +162,7 @@ TEST_F(BacklogTest, an_unrepairable_chunk_stays_reported_while_it_is_retried) {
   update();
   while (auto chunk = backlog_.pop()) backlog_.note(*std::move(chunk), NodeId{1}, unrepairable);
   expect_reported(2);
-  backlog_.invalidate();
+  backlog_.doubt_losses();
   update();
   expect_reported(2);
   PendingChunk first = backlog_.pop().value();

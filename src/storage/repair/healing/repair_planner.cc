@@ -1,9 +1,19 @@
 #include "repair/healing/repair_planner.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace predastore::repair {
 namespace {
+
+// Longer than it takes a node's report to reach the planner.
+constexpr Duration kChargePeriod = 3s;
+
+double sum_of(const std::map<ShortDriveId, double>& bytes) {
+  double sum = 0;
+  for (const auto& [drive, count] : bytes) sum += count;
+  return sum;
+}
 
 bool is_reported(const meta::RepairItem& item, std::uint8_t role) {
   return std::ranges::find(item.damaged, ShardRole{role}) != item.damaged.end();
@@ -21,18 +31,71 @@ Result<void> RepairPlanner::set_ring(const RingRecord& ring) {
   return {};
 }
 
-ring::Space RepairPlanner::space_of(NodeId node, std::uint32_t drive, std::uint64_t bytes) const {
+// Omits the drives that hold another shard of the chunk.
+RepairPlanner::DriveBytes RepairPlanner::rooms_for(const meta::RepairItem& item,
+                                                   NodeId node) const {
+  DriveBytes rooms;
+  const auto capacity = capacities.find(node);
+  if (capacity == capacities.end()) return rooms;
+  for (const auto& [drive, room_bytes] : capacity->second.rooms) {
+    auto left = static_cast<double>(room_bytes);
+    for (const DriveBytes& period : charges_) {
+      if (const auto charged = period.find(drive); charged != period.end()) left -= charged->second;
+    }
+    if (left > 0) rooms.emplace(drive, left);
+  }
+  for (std::uint8_t role = 0; role < item.layout.rs.width(); ++role) {
+    const ShardPlace& place = item.layout.places[role];
+    if (place.node == node && place.drive != ShortDriveId{} && !is_lost(item, role))
+      rooms.erase(place.drive);
+  }
+  return rooms;
+}
+
+// The node selects the drive, so each is charged in proportion to its room.
+void RepairPlanner::charge(const meta::RepairItem& item, const RepairOrder& order) {
+  for (const DriveUse& use : uses_of(item, order)) {
+    if (use.written_bytes == 0) continue;
+    const DriveBytes rooms = rooms_for(item, use.node);
+    const double total = sum_of(rooms);
+    for (const auto& [drive, room] : rooms)
+      charges_.front()[drive] += use.written_bytes * room / total;
+  }
+}
+
+void RepairPlanner::expire_charges(Instant now) {
+  if (now < charges_expire_at_) return;
+  charges_.back() = std::exchange(charges_.front(), {});
+  if (now >= charges_expire_at_ + kChargePeriod) charges_.back().clear();
+  charges_expire_at_ = now + kChargePeriod;
+}
+
+// Of the node's n-th place for shards of the chunk.
+ring::Space RepairPlanner::space_of(const meta::RepairItem& item, NodeId node,
+                                    std::uint32_t drive) const {
   if (!up.contains(node)) return ring::Space::none;
   const auto found = capacities.find(node);
   if (found == capacities.end()) return ring::Space::ample;
   const NodeCapacity& capacity = found->second;
-  if (drive > capacity.open_drives) return ring::Space::none;
-  if (capacity.room_bytes <= bytes) return ring::Space::reserved;
+  const double shard_bytes =
+      static_cast<double>(item.layout.size_bytes) / item.layout.rs.data_shards;
+  if (sum_of(rooms_for(item, node)) <= shard_bytes)
+    return drive > capacity.open_drives ? ring::Space::none : ring::Space::reserved;
+  if (drive > capacity.drives) return ring::Space::none;
   return capacity.is_near_full ? ring::Space::low : ring::Space::ample;
 }
 
-// The best node for a role, given the relocations that `order` has so far. Only a shard that is
-// lost may use the space that is reserved for clients.
+// A layout names a shard's drive only if its node has several shards of the chunk. Otherwise any
+// lost shard of a node with an offline drive counts.
+bool RepairPlanner::is_of_lost_drive(const meta::RepairItem& item, std::uint8_t role) const {
+  const ShardPlace& place = item.layout.places[role];
+  const auto capacity = capacities.find(place.node);
+  return ring_.node_count() > 0 && is_lost(item, role) && capacity != capacities.end() &&
+         capacity->second.offline_drives > 0 && !capacity->second.rooms.contains(place.drive);
+}
+
+// The best node for a role, given the relocations that `order` has so far. The shards of a dead
+// node or drive can fill all other drives, so they leave the clients their reserve (rule 38).
 std::optional<NodeId> RepairPlanner::best_node(const meta::RepairItem& item,
                                                const RepairOrder& order, std::uint8_t role) const {
   const ChunkLayout& layout = item.layout;
@@ -49,12 +112,14 @@ std::optional<NodeId> RepairPlanner::best_node(const meta::RepairItem& item,
       others.push_back(place.node);
     }
   }
-  const ring::Space worst = is_lost(item, role) ? ring::Space::reserved : ring::Space::low;
+  const bool may_use_reserve = is_lost(item, role) && !is_of_lost_drive(item, role) &&
+                               !out.contains(layout.places[role].node);
+  const ring::Space worst = may_use_reserve ? ring::Space::reserved : ring::Space::low;
   std::vector<ring::Candidate> candidates = ring_.candidate_drives(layout.placement_hash);
   std::map<NodeId, std::uint32_t> drives;
   for (ring::Candidate& candidate : candidates) {
     const NodeId node = candidate.node;
-    candidate.space = space_of(node, ++drives[node], layout.size_bytes / layout.rs.data_shards);
+    candidate.space = space_of(item, node, ++drives[node]);
     if (candidate.space > worst || (empty_roles.contains(node) && node != layout.places[role].node))
       candidate.space = ring::Space::none;
   }
@@ -125,6 +190,7 @@ RepairOrder RepairPlanner::order_for(const meta::RepairItem& item) const {
     const bool is_up = up.contains(place.node);
     if (!place.is_stored || !(is_up ? is_lost(item, role) : must_leave(item, role))) continue;
     const auto to = is_readable ? best_node(item, order, role) : std::nullopt;
+    if (!to && is_readable && is_of_lost_drive(item, role)) continue;  // until it is replaced
     if (to && *to != place.node) {
       order.relocations.push_back({ShardRole{role}, place.node, *to});
     } else if (is_up && place.is_missing) {
@@ -170,6 +236,14 @@ bool RepairPlanner::is_workable(const meta::RepairItem& item) const {
   return item.damaged.empty() && std::ranges::none_of(places, &ShardPlace::is_missing) &&
          std::ranges::any_of(places, [this](const ShardPlace& place) {
            return place.is_stored && up.contains(place.node);
+         });
+}
+
+bool RepairPlanner::lacks_only_space(const meta::RepairItem& item) const {
+  return redundancy_of(item) >= 0 &&
+         std::ranges::any_of(ring_.drives(), [&](const ring::Candidate& candidate) {
+           return up.contains(candidate.node) &&
+                  std::ranges::count(item.layout.places, candidate.node, &ShardPlace::node) == 0;
          });
 }
 

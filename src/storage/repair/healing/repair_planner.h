@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -26,19 +27,31 @@ class RepairPlanner {
   // How many more shards the chunk may lose. Unreachable and reported shards do not count.
   int redundancy_of(const meta::RepairItem& item) const;
   RepairOrder order_for(const meta::RepairItem& item) const;
-  // False if the chunk has to wait for a node.
+  // False if the chunk has to wait for a node, or for the replacement of a drive.
   bool is_workable(const meta::RepairItem& item) const;
+  // For a chunk that gets no relocation: whether more free space would allow one.
+  bool lacks_only_space(const meta::RepairItem& item) const;
   // What the order reads and writes on each node, on average.
   std::vector<DriveUse> uses_of(const meta::RepairItem& item, const RepairOrder& order) const;
 
+  // `capacities` is seconds old, so what is being written counts against it for a while.
+  void charge(const meta::RepairItem& item, const RepairOrder& order);
+  void expire_charges(Instant now);
+
  private:
-  ring::Space space_of(NodeId node, std::uint32_t drive, std::uint64_t bytes) const;
+  using DriveBytes = std::map<ShortDriveId, double>;
+
+  DriveBytes rooms_for(const meta::RepairItem& item, NodeId node) const;
+  ring::Space space_of(const meta::RepairItem& item, NodeId node, std::uint32_t drive) const;
+  bool is_of_lost_drive(const meta::RepairItem& item, std::uint8_t role) const;
   std::optional<NodeId> best_node(const meta::RepairItem& item, const RepairOrder& order,
                                   std::uint8_t role) const;
   bool must_leave(const meta::RepairItem& item, std::uint8_t role) const;
   void improve_zones(const meta::RepairItem& item, RepairOrder& order) const;
 
   ring::Ring ring_;
+  std::array<DriveBytes, 2> charges_{};  // of this period and the last
+  Instant charges_expire_at_{};
 };
 
 struct PoolPlanners {

@@ -32,7 +32,8 @@ class RandomCluster {
       if (state == 0) planner_.out.insert(node);
       if (state > 1) planner_.up.insert(node);
       if (state == 2) planner_.capacities[node] = {.open_drives = 0};
-      if (state == 3) planner_.capacities[node] = {.room_bytes = 1U << 20, .is_near_full = true};
+      if (state == 3)
+        planner_.capacities[node] = {.rooms = {{ShortDriveId{id}, 1U << 20}}, .is_near_full = true};
     }
     EXPECT_TRUE(planner_.set_ring(record));
     while (layout().places.size() < layout().rs.width()) {
@@ -117,6 +118,64 @@ TEST(RepairPlanner, repair_converges_on_a_placement_that_no_move_improves) {
     cluster.expect_no_better_placement();
   }
   EXPECT_GT(changed, 500U);
+}
+
+// A chunk of 2+1 has lost its first shard, of 500 bytes.
+class LostShard : public ::testing::Test {
+ protected:
+  void use_nodes(std::uint64_t count) {
+    RingRecord record;
+    record.epoch = RingEpoch{1};
+    record.vnodes_per_slot = 4;
+    for (std::uint64_t id = 1; id <= count; ++id) {
+      record = with_node(record, NodeId{id}, 100, "").value();
+      planner_.up.insert(NodeId{id});
+      planner_.capacities[NodeId{id}].rooms[ShortDriveId{id}] = 0;
+      if (id <= 3) item_.layout.places.push_back({.node = NodeId{id}, .write_id = WriteId{1}});
+    }
+    ASSERT_TRUE(planner_.set_ring(record));
+    item_.layout.rs = {2, 1};
+    item_.layout.size_bytes = 1000;
+    item_.damaged = {ShardRole{0}};
+  }
+  NodeCapacity& node(std::uint64_t id) { return planner_.capacities.at(NodeId{id}); }
+
+  RepairPlanner planner_;
+  meta::RepairItem item_;
+};
+
+TEST_F(LostShard, of_a_dead_drive_waits_for_space_but_other_damage_uses_the_reserve) {
+  use_nodes(3);
+  EXPECT_TRUE(planner_.is_workable(item_));
+  node(2).offline_drives = 1;
+  EXPECT_TRUE(planner_.is_workable(item_));
+  node(1).offline_drives = 1;
+  EXPECT_FALSE(planner_.is_workable(item_));
+  item_.layout.places[0].drive = ShortDriveId{1};  // which works
+  EXPECT_TRUE(planner_.is_workable(item_));
+}
+
+TEST_F(LostShard, of_a_dead_drive_goes_to_another_node_that_has_space) {
+  use_nodes(4);
+  node(1).offline_drives = 1;
+  EXPECT_FALSE(planner_.is_workable(item_));
+  node(4).rooms[ShortDriveId{4}] = 600;
+  EXPECT_EQ(planner_.order_for(item_).relocations.at(0).to, NodeId{4});
+}
+
+TEST_F(LostShard, counts_against_the_space_until_the_node_has_reported_again) {
+  use_nodes(3);
+  node(1).offline_drives = 1;
+  node(1).rooms[ShortDriveId{1}] = 1200;
+  planner_.expire_charges(Instant{});
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(planner_.is_workable(item_));
+    planner_.charge(item_, planner_.order_for(item_));
+  }
+  planner_.expire_charges(Instant{3s});
+  EXPECT_FALSE(planner_.is_workable(item_));
+  planner_.expire_charges(Instant{6s});
+  EXPECT_TRUE(planner_.is_workable(item_));
 }
 
 }  // namespace
