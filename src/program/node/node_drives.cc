@@ -27,6 +27,7 @@ chunk::NodeHealth::Drives drives_for_writes(const std::vector<shard::DriveInfo>&
   std::optional<ring::Space> best;
   std::optional<std::pair<ring::Space, bool>> chosen;  // as by DriveSet::begin()
   std::uint32_t working = 0;
+  std::uint32_t open = 0;
   for (const shard::DriveInfo& drive : reported) {
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
       continue;
@@ -35,13 +36,14 @@ chunk::NodeHealth::Drives drives_for_writes(const std::vector<shard::DriveInfo>&
     ring::Space space = ring::Space::ample;
     if (drive.state == shard::DriveState::near_full) space = ring::Space::low;
     if (drive.state == shard::DriveState::full) space = ring::Space::none;
+    if (space != ring::Space::none) ++open;
     best = std::min(space, best.value_or(space));
     const std::pair rank{space, drive.has_slow_syncs};
     if (!drive.is_leaving) chosen = std::min(rank, chosen.value_or(rank));
   }
   drives.is_slow = chosen && chosen->second;
   drives.space = best.value_or(ring::Space::ample);
-  if (working < reported.size()) drives.working = working;
+  if (working < reported.size()) drives.working = open;
   return drives;
 }
 
@@ -252,6 +254,7 @@ Task<void> Node::watch_metadata_space() {
     const auto space = co_await metadata_env_.files.space(config().data_dir);
     Duration interval = kRoomInterval;
     if (space) {
+      parts_->data_file_system = space->file_system;
       const MetadataRoom room =
           metadata_room(*space, drives().drives(), config().full_percent / 100.0);
       parts_->metadata_space.set_own(room);

@@ -91,6 +91,7 @@ struct Node::Parts {
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
   MetadataSpace metadata_space;
+  std::uint64_t data_file_system = 0;  // of the data directory; 0: unknown
   std::unique_ptr<shard::DriveSet> drives;
   bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;

@@ -90,6 +90,18 @@ TEST_F(DegradedWrite, a_read_names_the_nodes_that_it_lacks) {
   }
 }
 
+TEST_F(DegradedWrite, a_full_node_counts_as_down_only_while_it_has_a_failed_drive) {
+  make(3, {2, 1}, DegradedWrites::protect);
+  faults(1).is_full = true;
+  EXPECT_EQ(write().error().code, ErrorCode::NoSpace);
+  cluster_->advance(5s);
+  service_->health().set_drives(target_.candidates[1], {.working = 1});
+  expect_complete(write(), {1, 1});  // the node has not reported that it is full
+  expect_complete(write(), {1, 1});
+  faults(2).is_full = true;
+  EXPECT_EQ(write().error().code, ErrorCode::NoSpace);
+}
+
 TEST_F(DegradedWrite, a_substitute_is_preferred_to_a_narrower_scheme) {
   make(4, {2, 1}, DegradedWrites::protect);
   faults(2).dies_after = 3;

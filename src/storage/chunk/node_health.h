@@ -44,7 +44,7 @@ class NodeHealth {
   // What a node has reported about its drives.
   struct Drives {
     ring::Space space = ring::Space::ample;
-    std::uint32_t working = kAllDrives;  // only if some have failed
+    std::uint32_t working = kAllDrives;  // only if some have failed; then without full ones
     bool is_slow = false;                // a new shard would go to a drive with slow syncs
     bool may_sleep = false;              // a request may have to wait for a disk to spin up
     friend bool operator==(const Drives&, const Drives&) = default;
@@ -52,6 +52,8 @@ class NodeHealth {
   void set_drives(NodeId node, Drives drives);
   ring::Space space_of(NodeId node) const;
   std::uint32_t working_drives(NodeId node) const;
+  // Such a node counts as down for writes when it is full (rule 38).
+  bool has_failed_drive(NodeId node) const { return working_drives(node) != kAllDrives; }
   bool is_slow(NodeId node) const;
   bool may_sleep(NodeId node) const;
   // No node has failed, lost a drive, slowed down or run short of space, and no drive is idle.

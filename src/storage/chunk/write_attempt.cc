@@ -71,6 +71,13 @@ const Error* WriteAttempt::find_error(bool (*matches)(const Error&)) const {
   return nullptr;
 }
 
+const Error* WriteAttempt::find_full_node() const {
+  for (const auto& role : roles) {
+    if (role->error && is_no_space(*role->error) && !role->is_outage) return &*role->error;
+  }
+  return nullptr;
+}
+
 // With `protect`, K shards are enough to read the chunk back and write it again.
 std::size_t WriteAttempt::required_shards() const {
   if (target.needs_all_shards || target.degraded_writes != DegradedWrites::protect)
@@ -86,7 +93,7 @@ Result<void> WriteAttempt::still_possible() {
     if (role->error && target.needs_all_shards) return node_obstacle(role->node, *role->error);
   }
   // Repair cannot add a shard to a full node, so the chunk would stay without it.
-  const Error* full = find_error(is_no_space);
+  const Error* full = find_full_node();
   if (full != nullptr && (plan.is_by_drive() || !plan.has_spare_node()) &&
       (plan.is_by_drive() || roles.size() - lost_count(true) >= rs().data_shards))
     return *full;
@@ -111,7 +118,7 @@ Error WriteAttempt::too_few_shards() const {
 std::shared_ptr<WriteAttempt> WriteAttempt::successor() {
   const std::size_t lost = lost_count(true);
   if (lost == 0 || plan.is_by_drive()) return nullptr;
-  const bool has_full_node = find_error(is_no_space) != nullptr;
+  const bool has_full_node = find_full_node() != nullptr;
   const bool lacks_spare =
       target.degraded_writes == DegradedWrites::protect && lost >= rs().parity_shards;
   if (!has_full_node && !lacks_spare) return nullptr;
@@ -131,7 +138,7 @@ std::shared_ptr<WriteAttempt> WriteAttempt::successor() {
 Result<void> WriteAttempt::check_result() {
   const std::size_t needed = plan.is_by_drive() ? required_shards() : plan.wanted_shards();
   if (roles.size() - lost_count(true) < needed) return too_few_shards();
-  if (const Error* full = find_error(is_no_space)) return *full;
+  if (const Error* full = find_full_node()) return *full;
   return target.needs_all_shards ? plan.check_zones() : Result<void>{};
 }
 
@@ -205,6 +212,8 @@ bool WriteAttempt::is_settled() const { return count(Phase::writing) == 0; }
 void WriteAttempt::fail(std::size_t index, Error error) {
   Role& role = *roles[index];
   role.phase = Phase::failed;
+  // A chunk on a ring by drive is not written again, so a narrowed one needs all its shards.
+  role.is_outage = health.has_failed_drive(role.node) && !(plan.is_by_drive() && rs() != target.rs);
   role.error = std::move(error);
   role.queue.clear();
   // Overload fails the whole chunk, although a slow client learns that only with its next bytes.

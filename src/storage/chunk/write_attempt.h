@@ -29,6 +29,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
     ShardReceipt receipt;
     Phase phase = Phase::idle;
     bool is_discarded = false;  // it was durable for nothing
+    bool is_outage = false;     // its node is full, but counts as down
     std::deque<Queued> queue;
     std::size_t in_append = 0;
     std::optional<Error> error;
@@ -46,6 +47,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
 
   RsConfig rs() const { return plan.rs(); }
   const Error* find_error(bool (*matches)(const Error&)) const;
+  const Error* find_full_node() const;
   Error too_few_shards() const;
   std::size_t required_shards() const;
   std::size_t lost_count(bool with_held) const;
