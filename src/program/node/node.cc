@@ -131,6 +131,7 @@ void Node::start_tasks() {
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   parts.duties.spawn(watch_metadata_space());
+  if (options_.on_data_disk_failed && !is_read_only()) parts.duties.spawn(watch_data_disk());
   if (options_.copies) parts.duties.spawn(follow_drives());
 }
 
@@ -385,6 +386,9 @@ cluster::NodeStatus Node::status() const {
   status.replica = parts_->replica->status();
   status.drive = parts_->drives->status();
   status.drives = parts_->drives->drives();
+  for (shard::DriveInfo& drive : status.drives)
+    drive.has_data_directory = drive.has_io_errors && parts_->data_file_system != 0 &&
+                               drive.status.file_system == parts_->data_file_system;
   status.upkeep = parts_->care->status();
   if (is_read_only()) status.upkeep = {};  // the verification never starts
   if (parts_->scrub != nullptr) status.integrity = parts_->scrub->status();

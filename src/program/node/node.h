@@ -111,6 +111,8 @@ struct NodeOptions : features::Options {
   // identity. `refuse` gets the reason when this is the second: it must take part in nothing more.
   std::optional<cluster::Presence> presence;
   std::function<void(const std::string&)> refuse;
+  // Must end the process. Empty: the disk of the data directory is not watched.
+  std::function<void(const std::string& reason)> on_data_disk_failed;
   FeatureLevel first_level = kBuildFeatureLevel;  // of a cluster that is made
   bool is_administered_by_nodes = false;          // of a cluster that is made
   FeatureLevel known_level = kBuildFeatureLevel;  // what this node says that it knows
@@ -226,6 +228,8 @@ class Node {
   Task<void> store_root_key();
   Task<void> watch_room();
   Task<void> watch_metadata_space();
+  Task<void> watch_data_disk();
+  Task<void> forget_fault_of_replaced_disk();
   Task<void> follow_drives();
 
   Environment env_;

@@ -63,6 +63,8 @@ Task<Result<std::unique_ptr<Node>>> open_node_at(Environment env, drives::Metada
   while (options.presence && options.presence->incarnation == 0)
     options.presence->incarnation = env.random.next_u64();
   options.refuse = std::bind_front(&Platform::exit_process, platform, ExitCause::rejected);
+  options.on_data_disk_failed =
+      std::bind_front(&Platform::exit_process, platform, ExitCause::data_disk_failed);
   PREDA_CO_CHECK(platform->equip(options));
   co_return co_await Node::open(env, *endpoint.transport, std::move(options));
 }

@@ -14,6 +14,7 @@ enum class ExitCause : std::uint8_t {
   failover,  // the next start uses a passive metadata copy
   diverged,  // a drive has appeared that knows newer metadata
   rejected,  // the cluster rejected the node's identity or metadata
+  data_disk_failed,
 };
 
 // The parts of a start that differ between a server process and the simulator. Outlives the node.

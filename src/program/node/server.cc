@@ -84,6 +84,9 @@ const char* exit_message(ExitCause cause) {
     case ExitCause::failover:
       return "stopped for a metadata failover; the next start uses a passive copy";
     case ExitCause::diverged: return "stopped because the metadata copies have diverged";
+    case ExitCause::data_disk_failed:
+      return "stopped because the disk of the data directory has failed. Stop the service, repair "
+             "the disk or mount an empty one in its place, and start the service";
     case ExitCause::rejected: break;
   }
   return "stopped because the cluster rejected this node";

@@ -150,6 +150,18 @@ void DamageRecord::forget() {
   blocks_ = false;
 }
 
+Task<void> DamageRecord::forget_fault(std::int64_t found_ms) {
+  (void)co_await file_turn_.acquire(1, kNever);
+  const SemaphoreHold turn{file_turn_, 1};
+  {
+    const std::lock_guard lock(mutex_);
+    if (!fault_ || fault_->found_ms != found_ms) co_return;
+    fault_.reset();
+    is_fault_unsaved_ = false;
+  }
+  (void)co_await env_.files.remove(directory_ + kFaultSuffix);
+}
+
 // A marker that remains, or returns after a crash, is withdrawn again at the next start.
 Task<bool> DamageRecord::withdraw_read_error(std::string file) {
   (void)co_await file_turn_.acquire(1, kNever);

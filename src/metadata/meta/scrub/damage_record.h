@@ -50,6 +50,8 @@ class DamageRecord {
   Semaphore& file_turn() { return file_turn_; }
   // The marker is gone with its directory.
   void forget();
+  // The disk on which this fault was found has been replaced.
+  Task<void> forget_fault(std::int64_t found_ms);
   // For a file that has proved intact. False: other damage is recorded.
   Task<bool> withdraw_read_error(std::string file);
 

@@ -165,6 +165,7 @@ Task<void> Copies::check_drive(PlannedDrive planned_drive) {
   if (is_closed_ || has_left_) co_return;
   const auto drive = records_->drive_at(planned_drive.place);
   const auto found = co_await records_->probe(drive->place());
+  if (!planned_drive.is_working) drive->unlock();  // its disk must be unmountable
   if (!found || !planned_drive.is_working) co_return;
   if (!found->record && !options_.drive_marker_file.empty()) {
     const std::string path = drive->place() + options_.drive_marker_file;

@@ -55,7 +55,8 @@ Task<void> carry_disk_warning(Environment env, std::shared_ptr<raft::CopyDrive> 
     meta::MetadataDamage fault;
     if (!bytes || !decode_json(bytes->text(), fault)) continue;
     if (directory == active) active_ms = fault.found_ms;
-    if (fault.found_ms <= newest_ms) continue;
+    // A record that was carried here may blame a disk that has been replaced since.
+    if (fault.found_ms <= newest_ms || fault.directory != directory + "/meta") continue;
     newest_ms = fault.found_ms;
     newest = *bytes;
   }
