@@ -4750,6 +4750,7 @@ components:
         certificate_renewal_problem: { type: string, description: "Why the responding node cannot renew its certificate; empty if it can, or if no renewal is due." }
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
         drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
+        drive_rebuild_fits: { type: boolean, description: "Whether the other drives have space to rebuild any one drive. Otherwise some of its shards wait for its replacement. Absent without shards." }
         problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "The most severe first." }
         muted: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "Omitted from `problems`, `reasons` and `warnings`." }
         failing_paths: { type: array, items: { $ref: "#/components/schemas/FailingPath" } }

@@ -8,6 +8,7 @@
 
 #include "base/shell_word.h"
 #include "cluster/health/repair_outlook.h"
+#include "shard/drives/replaced_drive.h"
 
 namespace predastore::admin {
 namespace {
@@ -136,6 +137,54 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   return general;
 }
 
+constexpr const char* kDataDiskStep =
+    "The disk also holds the node's data directory, so it cannot be unmounted while the node runs. "
+    "Stop the service on that machine, mount an empty disk at the same path, and start the "
+    "service. If no other voter or drive has the metadata, run `predastore meta backup` first.";
+
+const shard::DriveInfo* find_drive(const cluster::ClusterReport& report,
+                                   const cluster::ProblemCause& cause) {
+  const auto node = std::ranges::find(report.nodes, cause.node, &cluster::NodeReport::name);
+  if (node == report.nodes.end()) return nullptr;
+  const auto drive = std::ranges::find(node->drives, cause.drive, &shard::DriveInfo::place);
+  return drive == node->drives.end() ? nullptr : &*drive;
+}
+
+// The failed drive whose replacement ends a shortage of space, or the wait of queued chunks.
+std::optional<cluster::ProblemCause> find_awaited_drive(const cluster::ClusterReport& report,
+                                                        const cluster::ProblemCause& cause) {
+  const auto leader = std::ranges::find(report.nodes, report.leader, &cluster::NodeReport::id);
+  const bool is_waiting = cause.kind == ProblemKind::repair_pending &&
+                          leader != report.nodes.end() && leader->heal.progress.chunks_waiting > 0;
+  const bool lacks_space = cause.kind == ProblemKind::drive_full ||
+                           cause.kind == ProblemKind::drive_near_full ||
+                           cause.kind == ProblemKind::no_space;
+  if (!is_waiting && !lacks_space) return std::nullopt;
+  const shard::DriveInfo* const full = find_drive(report, cause);
+  for (const cluster::NodeReport& node : report.nodes) {
+    for (const shard::DriveInfo& drive : node.drives) {
+      const bool is_in_pool = full != nullptr
+                                  ? drive.pool == full->pool
+                                  : cause.resource.empty() || cause.resource == drive.pool.name();
+      // A drive that did not open may itself lack only space.
+      if (drive.state == shard::DriveState::failed && drive.is_given_up && is_in_pool &&
+          !shard::is_out_of_space(drive))
+        return cluster::ProblemCause{.node = node.name, .drive = drive.place};
+    }
+  }
+  return std::nullopt;
+}
+
+// `cause` names a failed drive.
+void advise_replacement(const cluster::ClusterReport& report, const cluster::ProblemCause& cause,
+                        api::Problem& problem) {
+  const shard::DriveInfo* const drive = find_drive(report, cause);
+  problem.command = drive != nullptr && drive->has_data_directory
+                        ? "systemctl stop predastore"
+                        : fmt::format("predastore drive replace {} --node {}",
+                                      shell_word(cause.drive), shell_word(cause.node));
+}
+
 // Then no leader can appear, however long the operator waits.
 bool have_all_voters_failed(const cluster::ClusterReport& report) {
   bool has_failure = false;
@@ -154,10 +203,8 @@ std::string resource_of(const cluster::ProblemCause& cause) {
 
 // A new drive relieves only the drives of its pool.
 std::string pool_option(const cluster::ClusterReport& report, const cluster::ProblemCause& cause) {
-  const auto node = std::ranges::find(report.nodes, cause.node, &cluster::NodeReport::name);
-  if (node == report.nodes.end()) return {};
-  const auto drive = std::ranges::find(node->drives, cause.drive, &shard::DriveInfo::place);
-  if (drive == node->drives.end() || drive->pool.is_default()) return {};
+  const shard::DriveInfo* const drive = find_drive(report, cause);
+  if (drive == nullptr || drive->pool.is_default()) return {};
   return " --pool " + drive->pool.name();
 }
 
@@ -187,13 +234,25 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   }
   if (problem.command && problem.command->starts_with("predastore drive add"))
     *problem.command += pool_option(report, cause);
+  const shard::DriveInfo* const subject = find_drive(report, cause);
+  if (subject != nullptr && subject->has_data_directory) {
+    problem.next_step = kDataDiskStep;
+    advise_replacement(report, cause, problem);
+  } else if (const auto awaited = find_awaited_drive(report, cause)) {
+    problem.next_step = fmt::format(
+        "Replace the failed drive {} of node {}. Repair rebuilds its shards on the other drives "
+        "while they have space to spare, and the rest waits for the replacement.",
+        awaited->drive, awaited->node);
+    advise_replacement(report, *awaited, problem);
+  }
   if (cause.kind == ProblemKind::node_down) {
     problem.command = "systemctl status predastore";
     // A replacement needs a quorum, and would discard the only shards of unreadable data.
     if (verdict.is_readable)
       problem.next_step += fmt::format(
-          " If it has failed permanently, add a node and run: predastore node replace {} --with "
-          "NEW_NODE --dead --dry-run",
+          " If the disk of its data directory has failed, first stop the service and mount an "
+          "empty disk there. If the node has failed permanently, add a node and run: predastore "
+          "node replace {} --with NEW_NODE --dead --dry-run",
           shell_word(cause.node));
   }
   if (!cause.node.empty()) problem.node = cause.node;

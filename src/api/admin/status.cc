@@ -241,9 +241,12 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (has_pools(report)) describe_pools(report, parts, verdict, body);
   body.file_system_failures_left = limit_by_file_systems(parts, verdict, body.may_fail);
   for (const cluster::ClusterReport& part : parts) {
-    if (const auto seconds = cluster::drive_rebuild_seconds(part))
-      body.drive_rebuild_seconds = std::max(body.drive_rebuild_seconds.value_or(0),
-                                            static_cast<std::uint64_t>(*seconds) + 1);
+    const auto seconds = cluster::drive_rebuild_seconds(part);
+    if (!seconds) continue;
+    body.drive_rebuild_seconds =
+        std::max(body.drive_rebuild_seconds.value_or(0), static_cast<std::uint64_t>(*seconds) + 1);
+    body.drive_rebuild_fits =
+        body.drive_rebuild_fits.value_or(true) && cluster::does_drive_rebuild_fit(part);
   }
   body.zone_failures_left = verdict.zone_failures_left;
   body.conversion_pending = report.state->conversion_pending;

@@ -271,6 +271,9 @@ struct Status {
   std::optional<std::int64_t> s3_certificate_ends_ms{};
   // The expected time to rebuild the fullest drive while clients are active. Absent without shards.
   std::optional<std::uint64_t> drive_rebuild_seconds{};
+  // Whether the other drives have space to rebuild any one drive. Otherwise some of its shards wait
+  // for its replacement. Absent without shards.
+  std::optional<bool> drive_rebuild_fits{};
   std::vector<Problem> problems{};  // The most severe first.
   std::vector<Problem> muted{};     // Omitted from `problems`, `reasons` and `warnings`.
   std::vector<FailingPath> failing_paths{};
@@ -299,10 +302,10 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
-                       drive_rebuild_seconds, problems, muted, failing_paths, failing_tasks,
-                       complete, capacity, node, zone_failures_left, conversion_pending,
-                       misplaced_chunks, file_system_failures_left, journal, notifications, standby,
-                       standbys, minio_files, pools))
+                       drive_rebuild_seconds, drive_rebuild_fits, problems, muted, failing_paths,
+                       failing_tasks, complete, capacity, node, zone_failures_left,
+                       conversion_pending, misplaced_chunks, file_system_failures_left, journal,
+                       notifications, standby, standbys, minio_files, pools))
 
 struct MuteRequest {
   std::string code{};

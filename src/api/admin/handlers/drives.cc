@@ -2,6 +2,8 @@
 
 #include "admin/route.h"
 #include "admin/scrub_report.h"
+#include "cluster/health/pool_report.h"
+#include "cluster/health/repair_outlook.h"
 
 namespace predastore::admin {
 namespace {
@@ -23,8 +25,30 @@ Task<Result<api::DriveList>> replace_drive(const Call& call, api::DrivePath requ
   return call.drives(call.parameters[0], {DriveVerb::replace, request.path});
 }
 
+// Repair spares the clients' reserve only while the node waits for a replacement.
+Result<void> check_rebuild_fits(const cluster::ClusterReport& report, const std::string& node_name,
+                                const std::string& path) {
+  for (const cluster::ClusterReport& part : cluster::pool_reports(report)) {
+    const auto node = std::ranges::find(part.nodes, node_name, &cluster::NodeReport::name);
+    if (node == part.nodes.end()) break;
+    for (const shard::DriveInfo& drive : node->drives) {
+      const bool is_named = path == drive.place || path == drive.directory;
+      if (is_named && drive.state == shard::DriveState::failed &&
+          cluster::lacks_space_for(part, *node, drive))
+        return make_error(ErrorCode::Conflict,
+                          "cannot remove " + drive.place +
+                              ": its shards would fill the other drives, and uploads would stop. "
+                              "Replace the drive, or add another one first");
+    }
+  }
+  return {};
+}
+
 Task<Result<api::DriveList>> remove_drive(const Call& call, api::DrivePath request) {
-  return call.drives(call.parameters[0], {DriveVerb::remove, request.path});
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  PREDA_CO_CHECK(check_rebuild_fits(report, call.parameters[0], request.path));
+  DriveCall removal{DriveVerb::remove, request.path};
+  co_return co_await call.drives(call.parameters[0], std::move(removal));
 }
 
 Task<Result<api::DriveList>> start_scrub(const Call& call, api::StartScrub request) {

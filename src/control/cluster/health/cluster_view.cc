@@ -423,6 +423,10 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
     if (!status->adoption_progress.empty()) text += " (" + status->adoption_progress + ")";
     report->unverified.push_back(std::move(text));
   }
+  if (std::ranges::any_of(status->drives, [](const auto& each) { return each.scrub.is_checking; }))
+    report->unverified.push_back(fmt::format(
+        "node {} is checking its shard files after a crash, or after a drive was copied",
+        entry->name));
   entry->drives = std::move(status->drives);
   entry->upkeep = status->upkeep;
   entry->integrity = status->integrity;

@@ -134,6 +134,10 @@ void integrity_field(auto& io, auto& integrity) {
   io.set(integrity, std::move(received));
 }
 
+bool is_reconciling_after_start(const repair::UpkeepStatus& upkeep) {
+  return upkeep.is_verifying.value_or(upkeep.reconcile.passes == 0 && upkeep.reconcile.is_running);
+}
+
 bool is_labelled(const shard::DriveInfo& info) { return !info.pool.is_default(); }
 
 bool has_disk(const shard::DriveInfo& info) {
@@ -160,9 +164,7 @@ bool has_only_failed_drives(const std::vector<shard::DriveInfo>& drives) {
 }
 
 bool is_verifying_shards(const NodeStatus& status) {
-  const repair::ReconcileStatus& reconcile = status.upkeep.reconcile;
-  return status.is_adopting ||
-         status.upkeep.is_verifying.value_or(reconcile.passes == 0 && reconcile.is_running);
+  return status.is_adopting || is_reconciling_after_start(status.upkeep);
 }
 
 bool are_drives_good(const NodeStatus& status) {
@@ -193,7 +195,10 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool has_verifying = status.upkeep.is_verifying.has_value();
+  const bool has_drive_flags = std::ranges::any_of(status.drives, [](const auto& info) {
+    return info.scrub.is_checking || info.has_data_directory;
+  });
+  const bool has_verifying = has_drive_flags || status.upkeep.is_verifying.has_value();
   const bool has_sleep = has_verifying || std::ranges::any_of(status.drives, [](const auto& info) {
                            return info.status.may_sleep;
                          });
@@ -225,13 +230,16 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   if (!io.has_more(has_sleep)) return;
   for (auto& info : status.drives) io(info.status.may_sleep);
   if (!io.has_more(has_verifying)) return;
-  bool is_verifying = status.upkeep.is_verifying.value_or(false);
+  bool is_verifying = is_reconciling_after_start(status.upkeep);
   io(is_verifying, status.is_catching_up);
   io.set(status.upkeep.is_verifying, std::optional{is_verifying});
   auto& unconfirmed = status.heal.progress.chunks_unconfirmed;
-  if (!io.has_more(unconfirmed > 0 || !status.adoption_progress.empty())) return;
+  const bool has_unconfirmed = has_drive_flags || unconfirmed > 0;
+  if (!io.has_more(has_unconfirmed || !status.adoption_progress.empty())) return;
   io.text(status.adoption_progress, kFailureMaxBytes);
-  if (io.has_more(unconfirmed > 0)) io(unconfirmed);
+  if (io.has_more(has_unconfirmed)) io(unconfirmed);
+  if (!io.has_more(has_drive_flags)) return;
+  for (auto& info : status.drives) io(info.scrub.is_checking, info.has_data_directory);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

@@ -90,6 +90,18 @@ TEST(NodeStatus, unconfirmed_losses_extend_the_message) {
   EXPECT_EQ(decode_node_status(as_bytes(with)).value().heal.progress.chunks_unconfirmed, 7U);
 }
 
+TEST(NodeStatus, flags_of_drives_extend_the_message) {
+  NodeStatus status = sample();
+  status.drives.resize(2);
+  const std::string without = encode_node_status(status);
+  status.drives[0].scrub.is_checking = status.drives[1].has_data_directory = true;
+  const std::string with = encode_node_status(status);
+  EXPECT_TRUE(with.starts_with(without));
+  const auto drives = decode_node_status(as_bytes(with)).value().drives;
+  EXPECT_TRUE(drives[0].scrub.is_checking && !drives[0].has_data_directory);
+  EXPECT_TRUE(!drives[1].scrub.is_checking && drives[1].has_data_directory);
+}
+
 TEST(NodeStatus, what_is_encoded_comes_back) {
   const auto back = decode_node_status(as_bytes(encode_node_status(sample())));
   ASSERT_TRUE(back.has_value());

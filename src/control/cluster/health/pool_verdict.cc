@@ -38,12 +38,13 @@ constexpr Advice kBalancingAdvice{
     "keep the current weights, set it to `off`.",
     "cluster set --balancing on"};
 
+bool has_room(const shard::DriveInfo& drive) {
+  return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
+}
+
 // Where new shards of one chunk can go: nodes that are up and have a drive with room left, or such
 // drives, where a node may have several of its shards.
 std::size_t places_with_room(const ClusterReport& report) {
-  const auto has_room = [](const shard::DriveInfo& drive) {
-    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
-  };
   std::size_t places = 0;
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up || !node.may_hold_data) continue;
@@ -69,13 +70,16 @@ std::size_t widest_write(const ClusterReport& report) {
   return width;
 }
 
-// A write may omit the shards of nodes and drives that are down, but not those of full ones.
+// A write may omit the shards of nodes and drives that are down, but not those of full ones,
+// unless their node has a failed drive.
 std::size_t places_required(const ClusterReport& report) {
   std::size_t down = 0;
   for (const NodeReport& node : report.nodes) {
     if (!node.may_hold_data) continue;
     const std::size_t places = report.shards_on_one_node;
-    const std::size_t working = std::min(places, working_drives(node));
+    const auto open = static_cast<std::size_t>(std::ranges::count_if(node.drives, has_room));
+    const std::size_t working =
+        std::min(places, std::ranges::any_of(node.drives, is_offline) ? open : node.drives.size());
     if (!node.is_up) {
       down += places;
     } else if (!node.drives.empty()) {

@@ -8,12 +8,14 @@
 #include "base/count_text.h"
 #include "base/shell_word.h"
 #include "cluster/health/node_status.h"
+#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/members/large_cluster.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "repair/healing/heal_options.h"
 #include "repair/healing/outages.h"
+#include "shard/drives/move_room.h"
 
 namespace predastore::cluster {
 namespace {
@@ -47,7 +49,10 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
     case OutageState::too_few_nodes:
       return blocked + "too few nodes are up for the erasure coding scheme. " + remedy;
     case OutageState::no_space:
-      return blocked + "they have too little free space. " + remedy + ", or add capacity";
+      return fmt::format(
+          "{} are not all rebuilt: the other nodes lack the space for {}. {}, or "
+          "add capacity",
+          shards, count_text(outage.chunks_left, "chunk", "chunks"), remedy);
     case OutageState::rebuilding:
       return report.state && report.state->is_heal_paused
                  ? blocked + "repair is paused. Run `predastore heal resume`"
@@ -85,6 +90,38 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
       (kTransfersPerShard * shard_bytes + kSeeksPerShard * kSeekAsBytes) / drive_speed;
   const auto streams = static_cast<double>(std::clamp<std::size_t>(drives, 1, kRefilledDrivesMax));
   return bytes / shard_bytes * shard_seconds / streams;
+}
+
+// The bytes of a drive that repair can put on other drives; none if no drive could take a shard.
+// Every chunk is assumed to have the widest scheme, and the chunks to be spread evenly.
+std::optional<std::uint64_t> room_beside(const ClusterReport& part, const NodeReport& owner,
+                                         const shard::DriveInfo& lost) {
+  std::size_t width = 0;
+  for (const RsConfig rs : part.stored_schemes) width = std::max<std::size_t>(width, rs.width());
+  std::size_t places = 0;
+  std::uint64_t on_owner = 0;
+  std::uint64_t everywhere = 0;
+  bool has_sibling = false;
+  for (const NodeReport& node : part.nodes) {
+    if (!node.is_up || !node.may_hold_data) continue;
+    std::size_t drives = 0;
+    for (const shard::DriveInfo& drive : node.drives) {
+      if (&drive == &lost || is_offline(drive) || drive.is_leaving) continue;
+      const std::uint64_t room =
+          shard::room_for_moves(drive, part.near_full_share, part.full_share);
+      ++drives;
+      everywhere += room;
+      if (&node == &owner) on_owner += room;
+    }
+    if (&node == &owner) has_sibling = drives > 0;
+    if (part.shards_on_one_node > 1)
+      places += drives;
+    else if (&node != &owner && drives > 0)
+      ++places;
+  }
+  if (places >= width) return everywhere;
+  if (part.shards_on_one_node > 1 || !has_sibling) return std::nullopt;
+  return on_owner;
 }
 
 bool has_too_few_nodes(const ClusterReport& part) {
@@ -172,6 +209,32 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
   }
   if (seconds <= 0) return std::nullopt;
   return seconds;
+}
+
+bool does_drive_rebuild_fit(const ClusterReport& part) {
+  return std::ranges::all_of(part.nodes, [&part](const NodeReport& node) {
+    return std::ranges::all_of(node.drives, [&](const shard::DriveInfo& drive) {
+      return is_offline(drive) ||
+             drive.status.live_bytes <= room_beside(part, node, drive).value_or(0);
+    });
+  });
+}
+
+// Once its shards are queued, the leader knows what is left of them. Before that, a drive that
+// never opened is assumed to have held as much as the fullest one.
+bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
+                     const shard::DriveInfo& failed) {
+  const std::optional<std::uint64_t> room = room_beside(part, node, failed);
+  const auto leader = std::ranges::find(part.nodes, part.leader, &NodeReport::id);
+  if (!room || leader == part.nodes.end()) return false;
+  if (shard::is_accounted_for(failed))
+    return leader->heal.progress.bytes_left / part.rs.data_shards > *room;
+  std::uint64_t held = failed.status.live_bytes;
+  if (failed.status.capacity_bytes == 0) {
+    for (const shard::DriveInfo& drive : node.drives)
+      held = std::max(held, drive.status.live_bytes);
+  }
+  return held > *room;
 }
 
 std::optional<std::string> migration_advice(const ClusterReport& report) {

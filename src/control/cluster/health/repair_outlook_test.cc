@@ -44,6 +44,29 @@ TEST(RepairOutlook, small_shards_take_longer_to_rebuild) {
   EXPECT_GT(rebuild_hours(report), 200);
 }
 
+bool fits_at(std::uint64_t percent, std::uint64_t nodes, std::size_t drives) {
+  ClusterReport report = full_cluster(nodes, drives);
+  report.stored_schemes = {RsConfig{2, 1}};
+  report.shards_on_one_node = nodes == 1 ? 3 : 1;
+  for (NodeReport& node : report.nodes) {
+    for (shard::DriveInfo& drive : node.drives) {
+      drive.status.capacity_bytes = 100'000'000'000;
+      drive.status.used_bytes = drive.status.live_bytes = percent * 1'000'000'000;
+    }
+  }
+  return does_drive_rebuild_fit(report);
+}
+
+TEST(RepairOutlook, a_rebuild_fits_if_the_eligible_drives_stay_below_90_percent) {
+  EXPECT_FALSE(fits_at(1, 3, 1));
+  EXPECT_FALSE(fits_at(1, 1, 3));
+  for (const auto [limit, nodes, drives] :
+       {std::array<std::uint64_t, 3>{45, 3, 2}, {67, 3, 4}, {67, 1, 4}, {67, 4, 1}}) {
+    EXPECT_TRUE(fits_at(limit - 1, nodes, drives)) << nodes << " x " << drives;
+    EXPECT_FALSE(fits_at(limit + 1, nodes, drives)) << nodes << " x " << drives;
+  }
+}
+
 // Nodes 1 to 5 vote.
 ClusterReport running_cluster(std::uint64_t nodes, RsConfig rs) {
   ClusterReport report = full_cluster(nodes, 1);

@@ -11,6 +11,7 @@
 #include "chunk/chunk_service.h"
 #include "cluster/growth/refit_obstacle.h"
 #include "cluster/growth/refit_plan.h"
+#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/node_rooms.h"
 #include "env/sync.h"
@@ -99,7 +100,13 @@ ring::Capacity writable_space(const ClusterReport& part, DegradedWrites policy) 
   if (!part.state || std::ranges::none_of(part.nodes, takes_uploads)) return {};
   const auto ring = ring::Ring::make(part.state->ring);
   if (!ring) return {};
-  const ring::Rooms rooms = free_rooms(part);
+  ring::Rooms rooms = free_rooms(part);
+  // Beside a failed drive, full ones count as down.
+  for (const NodeReport& node : part.nodes) {
+    if (!rooms.contains(node.id) || std::ranges::none_of(node.drives, is_offline)) continue;
+    std::erase_if(rooms[node.id], [](const ring::DriveRoom& room) { return room.free_bytes == 0; });
+    if (rooms[node.id].empty()) rooms.erase(node.id);
+  }
   std::size_t places = 0;
   for (const auto& [node, drives] : rooms) {
     const auto in_ring = std::ranges::count(ring->drives(), node, &ring::Candidate::node);

@@ -357,6 +357,15 @@ std::string tolerance_text(const api::Status& all) {
                      parts);
 }
 
+std::string rebuild_line(const api::Status& all) {
+  if (!all.drive_rebuild_seconds) return {};
+  const char* fit = "";  // older nodes do not report it
+  if (const auto fits = all.drive_rebuild_fits)
+    fit = *fits ? "; fits on the other drives" : "; does not fit until the drive is replaced";
+  return fmt::format("rebuild  about {} for a failed drive, under client load{}\n",
+                     duration_text(static_cast<double>(*all.drive_rebuild_seconds)), fit);
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -390,9 +399,7 @@ std::string status_text(const std::string& text) {
     out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
                        all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
   if (all.notifications) out += notification_line(*all.notifications);
-  if (all.drive_rebuild_seconds)
-    out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
-                       duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
+  out += rebuild_line(all);
   out += journal_line(all);
   out += standby_lines(all);
   out += transport_line(all);
