@@ -70,6 +70,7 @@ bool did_nothing(ErrorCode code) {
     case ErrorCode::Conflict:
     case ErrorCode::NotLeader:
     case ErrorCode::StaleEpoch:
+    case ErrorCode::NoSpace:
     case ErrorCode::Unavailable: return true;
     default: return false;
   }

@@ -353,7 +353,10 @@ std::string SimDisk::contents_of(const std::string& path) const {
   return inode ? inode->content : std::string{};
 }
 
-std::uint64_t SimDisk::used_bytes() const { return bytes_below(*root_); }
+std::uint64_t SimDisk::used_bytes(const std::string& directory) const {
+  const auto found = find(directory);
+  return found ? bytes_below(*found) : 0;
+}
 
 Result<void> SimDisk::check_path(const std::string& path) const {
   if (faults.failing_prefix.empty() || !path.starts_with(faults.failing_prefix)) return {};

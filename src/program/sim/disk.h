@@ -92,6 +92,8 @@ class SimDisk {
   DiskFaults faults;
   // Directories that report the space of a separate file system, whatever is written there.
   std::map<std::string, SpaceInfo> separate_spaces;
+  // Drives that report a file system of this size, which only their shard files fill.
+  std::map<std::string, std::uint64_t> drive_capacities;
   std::optional<HardDisks> hard_disks;  // replaces the latencies of `options` for its files
   // Called at the beginning of every operation; an error is what the operation then returns.
   std::function<Result<void>(DiskOperation operation, const std::string& path)> hook;
@@ -103,7 +105,7 @@ class SimDisk {
   // Paths of all files, in order.
   std::vector<std::string> file_paths() const;
   std::string contents_of(const std::string& path) const;  // empty if the file does not exist
-  std::uint64_t used_bytes() const;
+  std::uint64_t used_bytes(const std::string& directory = "/") const;
   std::uint64_t operation_count() const { return operation_count_; }
   std::uint64_t damage_count() const { return damage_count_; }  // bits flipped, writes misdirected
 

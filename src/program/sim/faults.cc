@@ -36,6 +36,7 @@ FaultMix FaultMix::draw_for_nodes(SimRandom& random) {
     *flag = random.chance(0.4);
   mix.bad_sector = mix.metadata_errors;
   mix.late_mount = mix.kill && mix.slow_sync;
+  mix.voter_rollback = !mix.slow_disk && (mix.all_down || mix.away);  // a slow start takes too long
   mix.late_records = mix.metadata_loss || mix.wipe;
   return mix;
 }
@@ -62,6 +63,7 @@ std::span<const FaultMix::Flag> FaultMix::flags() {
                                     {"metadata_errors", &FaultMix::metadata_errors},
                                     {"late_records", &FaultMix::late_records},
                                     {"voter_rollback", &FaultMix::voter_rollback},
+                                    {"lone_rollback", &FaultMix::lone_rollback},
                                     {"bad_sector", &FaultMix::bad_sector},
                                     {"late_mount", &FaultMix::late_mount}};
   return kFlags;
@@ -147,7 +149,7 @@ std::vector<FaultInjector::Kind> FaultInjector::kinds() const {
 std::vector<FaultInjector::Kind> FaultInjector::metadata_kinds() const {
   std::vector<Kind> kinds;
   if (mix_.metadata_loss) kinds.push_back(Kind::metadata_loss);
-  if (mix_.metadata_rollback || mix_.voter_rollback) kinds.push_back(Kind::metadata_rollback);
+  if (mix_.metadata_rollback || mix_.lone_rollback) kinds.push_back(Kind::metadata_rollback);
   if (mix_.metadata_errors) kinds.push_back(Kind::metadata_errors);
   if (mix_.bad_sector) kinds.push_back(Kind::bad_sector);
   return kinds;
@@ -169,7 +171,7 @@ bool FaultInjector::is_tolerated(std::size_t machine, Kind kind) const {
     case Kind::metadata_rollback:
       if (!is_up || !metadata->has_snapshot(machine)) return false;
       return metadata->has_spare_copy(machine) ||
-             (mix_.voter_rollback && metadata->has_spare_voter(machine));
+             (mix_.lone_rollback && metadata->has_spare_voter(machine));
     case Kind::bad_sector:
       return is_up && (metadata->has_spare_copy(machine) || metadata->has_spare_voter(machine));
     case Kind::metadata_errors: return is_up;
@@ -188,7 +190,7 @@ bool FaultInjector::explains_failure(std::size_t machine) const {
 }
 
 bool FaultInjector::may_hold_bad_replica(std::size_t machine) const {
-  return mix_.bad_sector || mix_.voter_rollback || reverted_.contains(machine);
+  return mix_.bad_sector || mix_.lone_rollback || is_starting_cold() || reverted_.contains(machine);
 }
 
 void FaultInjector::note_reverted_replica(std::size_t machine) {
@@ -197,10 +199,11 @@ void FaultInjector::note_reverted_replica(std::size_t machine) {
 }
 
 void FaultInjector::take_snapshots() {
-  if (!mix_.metadata_rollback && !mix_.voter_rollback) return;
+  const bool is_any_voter = mix_.voter_rollback || mix_.lone_rollback;
+  if (!mix_.metadata_rollback && !is_any_voter) return;
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.is_up(i) || metadata->has_snapshot(i)) continue;
-    if (mix_.voter_rollback || metadata->has_spare_copy(i)) metadata->take_snapshot(i);
+    if (is_any_voter || metadata->has_spare_copy(i)) metadata->take_snapshot(i);
   }
 }
 
@@ -214,7 +217,7 @@ void FaultInjector::note_voter_change() {
 
 void FaultInjector::strike_metadata() {
   look_at_wiped();
-  if (impaired_.size() + wiped_.size() >= budget_) return;
+  if (is_starting_cold() || impaired_.size() + wiped_.size() >= budget_) return;
   const std::vector<Kind> possible = metadata_kinds();
   const Kind kind = possible[random_.below(possible.size())];
   const std::size_t machine = random_.below(cluster_.size());
@@ -222,8 +225,10 @@ void FaultInjector::strike_metadata() {
 }
 
 void FaultInjector::act() {
-  if (mix_.all_down && random_.below(8) == 0) return all_lose_power();
   look_at_wiped();
+  if (is_starting_cold()) return;
+  if (mix_.all_down && random_.below(8) == 0) return all_lose_power(std::nullopt);
+  if (const auto voter = choose_rolled_back_voter()) return all_lose_power(voter);
   const auto possible = kinds();
   if (possible.empty()) return;
   if (impaired_.size() + wiped_.size() >= budget_) return wipe_again();
@@ -392,19 +397,42 @@ void FaultInjector::look_at_wiped() {
   std::erase_if(wiped_, [this](std::size_t machine) {
     return !impaired_.contains(machine) && is_whole && is_whole(machine);
   });
+  if (!is_starting_cold()) rolled_back_.reset();
   std::erase_if(reverted_, [this](std::size_t machine) { return !wiped_.contains(machine); });
 }
 
-// What was acknowledged was synced, so this loses nothing, whatever the budget is.
-void FaultInjector::all_lose_power() {
+// Mostly while another voter is impaired, and so lacks the entries that the rollback loses.
+std::optional<std::size_t> FaultInjector::choose_rolled_back_voter() {
+  if (!mix_.voter_rollback || is_grown || !wiped_.empty() ||
+      random_.below(impaired_.empty() ? 12 : 2) != 0)
+    return std::nullopt;
+  const std::size_t machine = random_.below(cluster_.size());
+  if (impaired_.contains(machine) || !cluster_.is_up(machine) || !metadata->has_snapshot(machine))
+    return std::nullopt;
+  return machine;
+}
+
+// What was acknowledged was synced, so this loses nothing, whatever the budget is. After a
+// rollback, that holds only if all machines return while the voters wait for each other.
+void FaultInjector::all_lose_power(std::optional<std::size_t> rolled_back) {
   say("power off all");
   ++fault_count_;
   while (!impaired_.empty()) relieve(impaired_.begin()->first);
+  if (rolled_back) {
+    say("roll back the metadata drive of n" + std::to_string(*rolled_back + 1));
+    metadata->roll_back(*rolled_back);
+    wiped_.insert(*rolled_back);
+  }
+  rolled_back_ = rolled_back;
+  const Duration longest = rolled_back ? Duration{300ms} : mix_.longest;
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
-    if (cluster_.life(i) == nullptr) continue;
-    cluster_.kill(i, Cluster::Death::power);
+    if (cluster_.life(i) != nullptr) {
+      cluster_.kill(i, Cluster::Death::power);
+    } else if (i != rolled_back) {
+      continue;
+    }
     Impairment impairment{Kind::power};
-    const Duration lasts = random_.between(Duration{10ms}, mix_.longest);
+    const Duration lasts = random_.between(Duration{10ms}, longest);
     impairment.end_timer = scheduler_.call_after(lasts, [this, i] { relieve(i); });
     impaired_[i] = impairment;
   }

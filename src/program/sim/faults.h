@@ -43,8 +43,11 @@ struct FaultMix {
 
   bool late_mount = false;  // a data drive appears after the node has started
 
-  // A rollback without a passive copy. No seed draws it: Raft assumes that votes are durable.
+  // All machines lose power, one voter's metadata is rolled back, and all return together.
   bool voter_rollback = false;
+  // The same rollback while the other voters run. No seed draws it: they do not wait for the newest
+  // log, and Raft assumes that votes are durable.
+  bool lone_rollback = false;
 
   Duration interval = 1s;  // between faults, on average
   Duration longest = 6s;   // that one lasts
@@ -129,7 +132,9 @@ class FaultInjector {
   void wipe_again();
   Duration draw_duration(Kind kind);
   void relieve(std::size_t machine);
-  void all_lose_power();
+  void all_lose_power(std::optional<std::size_t> rolled_back);
+  std::optional<std::size_t> choose_rolled_back_voter();
+  bool is_starting_cold() const { return rolled_back_ && wiped_.contains(*rolled_back_); }
   void look_at_wiped();
   void say(const std::string& line);
   std::vector<Kind> kinds() const;
@@ -138,6 +143,7 @@ class FaultInjector {
   Scheduler& scheduler_;
   Cluster& cluster_;
   SimRandom random_;
+  std::optional<std::size_t> rolled_back_;  // by the last voter_rollback
   FaultMix mix_;
   std::size_t budget_;
   bool is_running_ = false;

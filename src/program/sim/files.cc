@@ -326,6 +326,10 @@ Task<Result<SpaceInfo>> SimFileSystem::space(std::string path) {
   for (const auto& [directory, separate] : mount_->disk.separate_spaces) {
     if ((path + "/").starts_with(directory + "/")) co_return separate;
   }
+  for (const auto& [drive, size] : mount_->disk.drive_capacities) {
+    if (!(path + "/").starts_with(drive + "/")) continue;
+    co_return SpaceInfo{size, size - std::min(size, mount_->disk.used_bytes(drive + "/shards"))};
+  }
   const std::uint64_t capacity = mount_->disk.options.capacity_bytes;
   co_return SpaceInfo{capacity, capacity - std::min(capacity, mount_->disk.used_bytes())};
 }

@@ -57,14 +57,15 @@ class SimPlatform final : public node::Platform {
       options.keyring_path = options.config.data_dir + "/" + node::kKeyringFile;
       options.sealing_paths = {options.sealing_paths.back()};
     }
-    if (!tunables_.is_installed) options.refuse = nullptr;
+    if (!tunables_.is_installed) options.refuse = options.on_data_disk_failed = nullptr;
     shrink(options);
     return {};
   }
 
   void exit_process(node::ExitCause cause, const std::string& reason) override {
-    const bool is_failover = cause == node::ExitCause::failover;
-    life_.exit(make_error(is_failover ? ErrorCode::Io : ErrorCode::Conflict, reason));
+    const bool is_disk_fault =
+        cause == node::ExitCause::failover || cause == node::ExitCause::data_disk_failed;
+    life_.exit(make_error(is_disk_fault ? ErrorCode::Io : ErrorCode::Conflict, reason));
   }
 
  private:

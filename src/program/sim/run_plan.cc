@@ -100,6 +100,9 @@ RunPlan RunPlan::draw(std::uint64_t seed, const Scenario& scenario) {
   // Locks rely on a majority of correct clocks.
   if (plan.scenario.has_versions) plan.faults.wrong_clock = false;
   if (has_copies) draw_growth(random, plan);
+  // An operator or a drive fault could stop the newest voter during the start.
+  if (!scenario.faults && (has_operator(plan.scenario) || scenario.drive_faults > 0))
+    plan.faults.voter_rollback = false;
   if (!scenario.tunables) draw_machines(random, !has_operator(scenario), plan);
   plan.tunables.is_installed = true;
   // Servers always run this check. Without it, the drive marks alone must find lost shards.

@@ -1,6 +1,7 @@
 #include "sim/simulation.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <map>
 #include <set>
@@ -13,6 +14,7 @@
 #include "meta/state/state_machine.h"
 #include "raft/copies/copies.h"
 #include "sim/drive_faults.h"
+#include "sim/drive_fullness.h"
 #include "sim/metadata_drives.h"
 #include "sim/run_plan.h"
 #include "sim/seeded_keys.h"
@@ -55,6 +57,7 @@ class Simulation {
   DriveFaults::Options drive_fault_options() const;
   void work();
   void start_versions();
+  void fill_drives();
   Task<void> step_one_clock();
   void heal();
   void verify_versions();
@@ -143,7 +146,7 @@ void Simulation::observe() {
     observe_copies(i);
     const bool is_expected =
         faults_.explains_failure(i) &&
-        (!status.is_damaged || mix_.voter_rollback || mix_.bad_sector || mix_.metadata_errors);
+        (!status.is_damaged || mix_.lone_rollback || mix_.bad_sector || mix_.metadata_errors);
     if (!status.failure.empty() && !is_expected)
       fail("the voter of n" + std::to_string(i + 1) + " stopped: " + status.failure);
     if (status.role != raft::ReplicaRole::leader) continue;
@@ -297,6 +300,7 @@ void Simulation::work() {
   drive_faults_.on_event = faults_.on_event;
   drive_faults_.start();
   faults_.start();
+  fill_drives();
   const Instant until = scheduler_.now() + scenario_.busy;
   const Instant limit = scheduler_.now() + scenario_.steps_within;
   operator_.on_event = shape_.on_event = [this](const std::string& line) { say(line); };
@@ -312,6 +316,21 @@ void Simulation::work() {
   faults_.stop();
   versions_.stop();
   are_faults_over_ = true;
+}
+
+// Once the clients have written for a while, the drives shrink until the fullest has the drawn
+// share. They grow again before the steps and the healing must succeed.
+void Simulation::fill_drives() {
+  if (mix_.to_string() == "none" && scenario_.drive_faults == 0) return;
+  (void)scheduler_.call_after(scenario_.busy / 3, [this] {
+    const double fullness = draw_fullness(seed_);
+    const auto stored_bytes = static_cast<double>(std::max<std::uint64_t>(
+        shard_bytes_on_fullest_drive(cluster_, tunables_.drive_count), 2U << 20));
+    say("the drives are " + std::to_string(std::lround(100 * fullness)) + " % full");
+    resize_drives(cluster_, tunables_.drive_count,
+                  static_cast<std::uint64_t>(stored_bytes / fullness));
+  });
+  (void)scheduler_.call_after(scenario_.busy, [this] { remove_drive_limits(cluster_); });
 }
 
 void Simulation::start_versions() {

@@ -45,7 +45,7 @@ TEST_F(SimulatedStarts, seeds_draw_each_layout_and_only_the_faults_that_nodes_su
     for (const FaultMix::Flag& flag : FaultMix::flags())
       counts[flag.name] += plan.faults.*flag.member ? 1 : 0;
   }
-  EXPECT_EQ(counts.extract("voter_rollback").mapped(), 0);
+  EXPECT_EQ(counts.extract("lone_rollback").mapped(), 0);
   for (const auto& [name, count] : counts) EXPECT_GE(count, 15) << name;
 }
 
@@ -82,9 +82,17 @@ TEST_F(SimulatedStarts, a_voter_returns_after_io_errors_without_a_restart) {
 
 TEST_F(SimulatedStarts, one_of_three_voters_returns_after_a_rollback) {
   const RunResult result =
-      simulate(1, light("copies = false\nbusy_s = 10\nfaults.voter_rollback = true"));
+      simulate(1, light("copies = false\nbusy_s = 10\nfaults.lone_rollback = true"));
   ASSERT_EQ(result.failure.value_or(""), "");
   EXPECT_GT(result.fault_count, 0U);
+}
+
+TEST_F(SimulatedStarts, the_newest_log_wins_a_start_with_two_outdated_voters) {
+  const Scenario scenario = light(R"(
+      copies = false
+      busy_s = 15
+      faults = { voter_rollback = true, partition = true, interval_s = 0.5, longest_s = 3 })");
+  EXPECT_EQ(first_failure(scenario, 4).failure.value_or(""), "");
 }
 
 TEST_F(SimulatedStarts, a_node_rejoins_after_a_loss_just_after_the_third_promotion) {

@@ -147,9 +147,9 @@ class ObjectCluster : public ::testing::Test {
     };
   }
 
-  // A version of three chunks.
+  // A version of three chunks, unless `object_bytes_` is changed.
   Result<void> put(const std::string& bucket, const std::string& key, Form form = Form::plain) {
-    Stored version{{bucket, key}, std::string(300'000, '\0')};
+    Stored version{{bucket, key}, std::string(object_bytes_, '\0')};
     SimRandom{stored_.size() + 1}.fill(std::as_writable_bytes(std::span{version.bytes}));
     object::testing::TextBody body{version.bytes};
     object::PutRequest request;
@@ -258,6 +258,7 @@ class ObjectCluster : public ::testing::Test {
   std::unique_ptr<Cluster> cluster_;
   std::size_t gateway_ = 0;
   std::vector<Stored> stored_;
+  std::size_t object_bytes_ = 300'000;
   std::string storage_class_;  // of the next versions that are not multipart
 
  private:

@@ -1,0 +1,140 @@
+// Failures that `status` permits, on drives that are 10 to 85 % full, while a client writes.
+#include "cluster/health/repair_outlook.h"
+#include "drives/drive_upkeep.h"
+#include "meta/settings.h"
+#include "model/rs_scheme.h"
+#include "sim/drive_fullness.h"
+#include "sim/testing/object_cluster.h"
+#include "sim/testing/seeds.h"
+
+namespace predastore::sim {
+namespace {
+
+struct FilledLayout {
+  std::size_t nodes = 0;
+  std::size_t drives = 0;  // of each node
+  double fullness = 0;
+};
+
+std::vector<FilledLayout> filled_layouts() {
+  // In these, a rebuild does not fit.
+  std::vector<FilledLayout> layouts{{3, 2, 0.5}, {1, 4, 0.75}, {4, 1, 0.8}};
+  for (const std::uint64_t seed : seeds_to_run(1)) {
+    for (std::size_t nodes = 1; nodes <= 6; ++nodes) {
+      for (std::size_t drives = 1; drives <= 4; ++drives)
+        layouts.push_back({nodes, drives, draw_fullness(100 * seed + 10 * nodes + drives)});
+    }
+  }
+  return layouts;
+}
+
+class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<FilledLayout> {
+ protected:
+  void SetUp() override {
+    const auto [nodes, drives, fullness] = GetParam();
+    tunables_.rs = automatic_rs(nodes == 1 ? drives : nodes);
+    tunables_.drive_count = static_cast<std::uint32_t>(drives);
+    tunables_.is_installed = true;
+    tunables_.has_keyring = false;
+    tunables_.sweep_interval = 20s;
+    tunables_.limits.write_epochs = 20;
+    drive_bytes_ = std::max<std::uint64_t>(6U << 20, (48U << 20) / (nodes * drives));
+    start(nodes);
+    resize_drives(*cluster_, drives, drive_bytes_);
+    pass(10s);
+    create_bucket("b", tunables_.rs);
+    ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 10, soon())));
+    while (share_of(shard_bytes_on_fullest_drive(*cluster_, drives)) < fullness && !HasFailure())
+      write(300'000);
+    await_health();
+  }
+
+  double share_of(std::uint64_t bytes) const {
+    return static_cast<double>(bytes) / static_cast<double>(drive_bytes_);
+  }
+  double fullest_drive_before(std::size_t machine_end) {
+    double most = 0;
+    for (std::size_t machine = 0; machine < machine_end; ++machine) {
+      for (std::size_t drive = 0; drive < GetParam().drives; ++drive)
+        most = std::max(most, share_of(shard_bytes_on(cluster_->disk(machine), drive)));
+    }
+    return most;
+  }
+  void write(std::size_t bytes) {
+    object_bytes_ = bytes;
+    const Result<void> stored = put("b", std::to_string(stored_.size()));
+    EXPECT_TRUE(stored) << stored.error().to_string() << "; the fullest drive is at "
+                        << fullest_drive_before(cluster_->size());
+  }
+  void await_health() {
+    const bool is_healthy = holds_within(5min, [this] {
+      if (++polls_ % 16 == 0) write(3'000);
+      return polls_ % 4 == 0 && verdict().state == cluster::State::healthy;
+    });
+    EXPECT_TRUE(is_healthy) << ::testing::PrintToString(verdict().reasons);
+    EXPECT_EQ(count_unreadable(), 0U);
+  }
+  // Repair takes what it may. Then the client fills the machines before `damaged` further.
+  void serve_degraded(std::size_t damaged) {
+    for (int step = 0; step < 25 && !HasFailure(); ++step) {
+      write(3'000);
+      pass(4s);
+    }
+    EXPECT_LT(fullest_drive_before(cluster_->size()), 0.94);
+    const double goal = std::min(0.8, GetParam().fullness + 0.15);
+    while (damaged > 0 && fullest_drive_before(damaged) < goal && !HasFailure()) write(300'000);
+    const cluster::Verdict degraded = verdict();
+    EXPECT_TRUE(degraded.is_writable) << ::testing::PrintToString(degraded.reasons);
+    EXPECT_EQ(count_unreadable(), 0U);
+  }
+
+  void lose_and_replace_a_drive() {
+    const std::size_t machine = cluster_->size() - 1;
+    const std::string directory = NodeProgram::drive_directory(GetParam().drives - 1);
+    SimDisk& disk = cluster_->disk(machine);
+    const bool was_said_to_fit =
+        cluster::does_drive_rebuild_fit(run(node(0).view().look(scheduler_.now() + 2s)));
+    disk.faults.failing_prefix = directory + "/";
+    EXPECT_EQ(count_unreadable(), 0U);  // the reads find the fault
+    serve_degraded(machine);
+    if (was_said_to_fit && GetParam().fullness < 0.3) EXPECT_EQ(state().repair_pending, 0U);
+    disk.faults.failing_prefix.clear();
+    disk.wipe(directory);
+    node::Node& owner = node(machine);
+    ASSERT_TRUE(run_on(
+        machine, owner.drives().change_to(drives::drive_parts_of(owner.config()), directory)));
+    await_health();
+  }
+  void lose_and_replace_nodes(std::size_t count) {
+    const std::size_t first = cluster_->size() - count;
+    for (std::size_t i = first; i < cluster_->size(); ++i) cluster_->kill(i, Cluster::Death::power);
+    serve_degraded(first);
+    for (std::size_t i = first; i < cluster_->size(); ++i) {
+      cluster_->disk(i).wipe(NodeProgram::kDataDirectory);
+      cluster_->start(i);
+    }
+    await_health();
+  }
+
+  std::uint64_t drive_bytes_ = 0;
+  std::size_t polls_ = 0;
+};
+
+INSTANTIATE_TEST_SUITE_P(Filled, DeadDisks, ::testing::ValuesIn(filled_layouts()),
+                         [](const auto& each) {
+                           return fmt::format("{}_{}_nodes_{}_drives_{:.0f}_percent", each.index,
+                                              each.param.nodes, each.param.drives,
+                                              100 * each.param.fullness);
+                         });
+
+TEST_P(DeadDisks, uploads_continue_and_a_replacement_restores_health) {
+  const cluster::Verdict permitted = verdict();
+  const auto [nodes, drives, fullness] = GetParam();
+  EXPECT_EQ(permitted.drive_failures_left > 0, nodes > 2 || drives > 1);
+  EXPECT_EQ(permitted.failures_left, nodes < 3 ? 0 : tunables_.rs.parity_shards);
+  if (permitted.drive_failures_left > 0) lose_and_replace_a_drive();
+  if (permitted.failures_left > 0 && !HasFailure()) lose_and_replace_nodes(permitted.failures_left);
+}
+
+}  // namespace
+}  // namespace predastore::sim
