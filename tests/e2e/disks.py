@@ -1,15 +1,18 @@
-"""Disks for tests: each is a tmpfs in a private mount namespace, and can be moved between mount
+"""Disks for tests: each is a tmpfs or an ext4 in a private mount namespace, and can be moved between mount
 points, copied and discarded. Requires root."""
 import ctypes
+import fcntl
 import functools
 import os
 import pathlib
 import shutil
+import struct
 import subprocess
 import tempfile
 import unittest
 
 CLONE_NEWNS = 0x20000
+EXT4_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 
 
 @functools.cache
@@ -34,19 +37,42 @@ def unmount(point):
     subprocess.run(["umount", "--no-mtab", "--lazy", point], check=True)
 
 
+def try_unmount(point):
+    """Fails while a process has a file of the mount open."""
+    done = subprocess.run(["umount", "--no-mtab", point], capture_output=True, check=False)
+    return done.returncode == 0
+
+
+def mount_ext4(point):
+    image = point.with_suffix(".img")
+    subprocess.run(["truncate", "--size=1G", image], check=True)
+    subprocess.run(["mkfs.ext4", "-q", "-m0", "-J", "size=4", image], check=True)
+    mount("-o", "loop,noinit_itable", image, point)
+    image.unlink()
+
+
 class Disk:
     """A file system whose files stay accessible at `path`, below `shelf`, while it is detached."""
 
-    def __init__(self, shelf, copy_of=None, is_broken=False):
+    def __init__(self, shelf, copy_of=None, is_broken=False, is_ext4=False):
         """A broken disk has no files and rejects all writes."""
         self.path = pathlib.Path(tempfile.mkdtemp(prefix="disk-", dir=shelf))
-        mount_tmpfs(self.path, "size=1g,ro" if is_broken else "size=1g")
+        if is_ext4:
+            mount_ext4(self.path)
+        else:
+            mount_tmpfs(self.path, "size=1g,ro" if is_broken else "size=1g")
         if copy_of:
             shutil.copytree(copy_of, self.path, symlinks=True, dirs_exist_ok=True)
 
     def mount_at(self, point):
         point.mkdir(parents=True, exist_ok=True)
         mount("--bind", self.path, point)
+
+    def break_down(self):
+        """From now on, every access to this ext4 fails with EIO."""
+        descriptor = os.open(self.path, os.O_RDONLY)
+        fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+        os.close(descriptor)
 
     def discard(self):
         unmount(self.path)

@@ -108,7 +108,7 @@ class GoldenMachine(Machine, harness.Observer):
         harness.enter_ethernet()
         disks.mount_tmpfs(MACHINE_ROOT.parent)
         MACHINE_ROOT.mkdir()
-        super().__init__(MACHINE_ROOT, "n1", S3_PORT, home=None)
+        super().__init__(MACHINE_ROOT, "n1", S3_PORT, None, lambda: disks.Disk(MACHINE_ROOT))
         for _ in range(drives):
             self.add_disk()
 

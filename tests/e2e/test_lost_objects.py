@@ -58,6 +58,8 @@ class LostObjects(JoinedClusterTest):
         expected = [(bucket, key, "lost") for key in keys]
         harness.wait_for("all losses are named", lambda: self.lost() == expected, 120)
         self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))
+        self.cluster.expect_log("found an object that is damaged beyond repair", count=OBJECTS)
+        self.cluster.expect_log(keys[110])
 
 
 class LostPart(JoinedClusterTest):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`status` never overstates redundancy: whatever it says may fail is failed, and every acknowledged
-object is read. A seed selects how the cluster is built and what happens to its drives and nodes.
+object is read. A seed selects how the cluster is built and what happens to its drives and nodes,
+and how full the drives are. A client writes throughout.
 Encryption is on, so the master keys must survive too.
 
 PREDASTORE_OPERATOR_SEEDS=FIRST..LAST selects other seeds, both inclusive. Each process has private

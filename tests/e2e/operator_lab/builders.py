@@ -46,6 +46,17 @@ def two_pools(site):
                      lambda: site.administer(machine, *select, check=False).returncode == 0)
 
 
+def home_server(site):
+    """The data directory is on an SSD, and the objects on three hard disks."""
+    machine = site.new_machine()
+    hard_disks = [machine.add_disk() for _ in range(3)]
+    pools = [word for point in hard_disks for word in ("--pool", f"hdd={point}")]
+    site.note("cluster init --pool")
+    site.run("cluster", "init", *address_options(machine.s3_port), *pools, "--dir", machine.home)
+    site.commission(machine)
+    site.connect(machine.home)
+
+
 def _serve_directories(site, count):
     machine = site.new_machine(has_home=False)
     site.note("server " + " ".join(str(machine.add_disk()) for _ in range(count)))

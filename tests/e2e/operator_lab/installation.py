@@ -1,5 +1,6 @@
 """The machines of one cluster, the operator's commands, and what `status` claims about them."""
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -41,12 +42,13 @@ def is_healthy(status):
 
 
 class Installation:
-    def __init__(self, seed):
+    def __init__(self, seed, new_disk=disks.Disk):
         harness.enter_ethernet()
         disks.enter_mount_namespace()
         self.seed, self.random = seed, random.Random(seed)
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="predastore-operator-")).resolve()
         disks.mount_tmpfs(self.root)  # The system disk.
+        self.new_disk = functools.partial(new_disk, self.root)
         self.machines, self.history = [], []
         self.hard_disks = 0  # The number of drives in the pool hdd.
         self.s3_port = harness.free_s3_port(MACHINES_MAX)
@@ -64,7 +66,8 @@ class Installation:
     def new_machine(self, has_home=True):
         name = f"n{len(self.machines) + 1}"
         home = self.root / "etc" / name if has_home else None
-        self.machines.append(Machine(self.root, name, self.s3_port + len(self.machines), home))
+        port = self.s3_port + len(self.machines)
+        self.machines.append(Machine(self.root, name, port, home, self.new_disk))
         return self.machines[-1]
 
     def running(self):
@@ -96,6 +99,12 @@ class Installation:
 
     def write(self):
         self._workload.write(self._gateway())
+
+    def add_objects(self, count, size):
+        self._workload.add_objects(self._gateway(), count, size)
+
+    def start_background_writes(self):
+        self._workload.start_background_writes(self.running)
 
     def verify(self):
         self._workload.verify(self._gateway())
@@ -139,19 +148,20 @@ class Installation:
         except (OSError, http.client.HTTPException) as error:
             return {"error": repr(error)}
 
-    def find_status(self, claim):
+    def find_status(self, claim, is_noted=True):
         """Returns the status of the first node that makes the claim: no node may overstate."""
         for machine in self.running():
             status = self.status(machine)
             if claim(status):
-                self.note(f"  status of {machine}: {status['state']}, "
-                          f"may fail: {status['may_fail']}")
+                if is_noted:
+                    self.note(f"  status of {machine}: {status['state']}, "
+                              f"may fail: {status['may_fail']}")
                 return status
         return None
 
-    def wait_until(self, claim):
-        return harness.wait_for(f"status: {claim.__name__}", lambda: self.find_status(claim),
-                                RECOVERY_SECONDS)
+    def wait_until(self, claim, is_noted=True):
+        return harness.wait_for(f"status: {claim.__name__}",
+                                lambda: self.find_status(claim, is_noted), RECOVERY_SECONDS)
 
     def save_logs(self):
         kept = harness.KEPT_LOGS / f"seed-{self.seed}-{self.root.name}"
@@ -165,6 +175,8 @@ class Installation:
     def close(self):
         for machine in self.machines:
             machine.kill()
+        if self._workload:
+            self._workload.stop()
         disks.unmount(self.root)
         self.root.rmdir()
 

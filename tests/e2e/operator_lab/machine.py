@@ -14,7 +14,8 @@ from observe import Observer
 class Machine(Observer):
     """Runs `server --config HOME/predastore.toml`, or `server DIR...` if `home` is None."""
 
-    def __init__(self, root, name, s3_port, home):
+    def __init__(self, root, name, s3_port, home, new_disk):
+        self.new_disk = new_disk
         self.root, self.name, self.s3_port, self.home = root, name, s3_port, home
         self.log_file = root / f"{name}.log"
         self.points = []  # The mount points that the server is configured to use.
@@ -38,14 +39,14 @@ class Machine(Observer):
         self._points_created += 1
         point = self.root / "mnt" / f"{self.name}-disk{self._points_created}"
         self.points.append(point)
-        self.attach(point, disks.Disk(self.root))
+        self.attach(point, self.new_disk())
         return point
 
     def move_data_to_disk(self):
         """Separates the data directory from the configuration, like /var/lib from /etc."""
         point = self.home / "data"
         point.mkdir(exist_ok=True)
-        disk = disks.Disk(self.root, copy_of=point)
+        disk = self.new_disk(copy_of=point)
         shutil.rmtree(point)
         self.points.append(point)
         self.attach(point, disk)
@@ -76,14 +77,17 @@ class Machine(Observer):
         if not self.try_start():
             raise AssertionError(f"{self} failed to start:\n{self._log_tail()}")
 
-    def try_start(self):
-        """Returns False if the server exits instead of responding to HTTP."""
+    def spawn(self):
         options = ["--config", self.config] if self.home else [
             *self.points, "--s3-port", str(self.s3_port)]
         with open(self.log_file, "ab") as log:
             self._process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", harness.BINARY, "server", *options],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def try_start(self):
+        """Returns False if the server exits instead of responding to HTTP."""
+        self.spawn()
         harness.wait_for(f"{self} responds or exits",
                          lambda: self._process.poll() is not None or self._responds(), 120)
         if (self._process.returncode or 0) > 0:
@@ -95,6 +99,10 @@ class Machine(Observer):
         if self.is_started and self._process.poll() is not None:
             raise AssertionError(
                 f"{self} exited with code {self._process.returncode}:\n{self._log_tail()}")
+
+    def wait_for_exit(self):
+        self._process.wait(120)
+        self._process = None
 
     def kill(self):
         if self.is_started:

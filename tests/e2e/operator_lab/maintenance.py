@@ -41,7 +41,8 @@ def remove_drive(site, machine):
     if done.returncode == 0:
         machine.points.remove(point)
         machine.detach(point).discard()
-    elif "metadata" in done.stderr:  # The drive with the active copy cannot be removed online.
+    # The drive with the active copy cannot be removed online, and the others may be too full.
+    elif "metadata" in done.stderr or "space" in done.stderr:
         site.note(f"  rejected: {done.stderr.strip()}")
     else:
         raise AssertionError(f"failed to remove drive {point}: {done.stderr}")

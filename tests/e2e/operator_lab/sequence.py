@@ -1,9 +1,10 @@
 """Derives a cluster and a sequence of steps from a seed, and runs them."""
 import collections
 import contextlib
+import random
 
 import harness
-from operator_lab import builders, failures, maintenance
+from operator_lab import builders, failures, fullness, maintenance
 from operator_lab.installation import (
     Installation,
     any_drive_may_fail,
@@ -31,6 +32,8 @@ def run(seed):
 
 def _apply_steps(site):
     builders.ALL[site.seed % len(builders.ALL)](site)
+    fullness.fill(site, random.Random(f"fullness {site.seed}").randint(10, 85) / 100)
+    site.start_background_writes()
     target = None
     for index in range(ROUNDS):
         if site.random.random() < MAINTENANCE_PROBABILITY:

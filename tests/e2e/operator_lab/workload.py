@@ -7,6 +7,7 @@ import time
 
 import outcomes
 import sigv4
+from operator_lab.background import BackgroundWriter
 
 BUCKET = "/operator"
 SIZES = [300, 12_000, 70_000, 70_000, 140_000]  # Inline, one data shard, and all data shards.
@@ -18,6 +19,7 @@ class Workload:
         self._random = random.Random(seed)
         self._signer = sigv4.Signer(credentials)
         self._objects = {}  # Contents by path; None for a deleted object.
+        self._background = None
         self.expects_encryption = False
 
     def create_bucket(self, machine):
@@ -35,7 +37,22 @@ class Workload:
             self._change(machine, "PUT", path, body)
             self._objects[path] = body
 
+    def add_objects(self, machine, count, size):
+        for _ in range(count):
+            path, body = f"{BUCKET}/{len(self._objects)}", self._random.randbytes(size)
+            self._change(machine, "PUT", path, body)
+            self._objects[path] = body
+
+    def start_background_writes(self, running):
+        self._background = BackgroundWriter(f"{BUCKET}/background", self._send, running)
+
+    def stop(self):
+        if self._background:
+            self._background.stop()
+
     def verify(self, machine):
+        if self._background:
+            self._background.verify(lambda path: self._request(machine, "GET", path))
         for path, expected in self._objects.items():
             status, body = self._request(machine, "GET", path)
             if (status == 404) if expected is None else (status, body) == (200, expected):
@@ -54,12 +71,13 @@ class Workload:
         deadline = time.monotonic() + RETRY_SECONDS
         while True:
             machine.check_alive()
-            status, response = self._send(f"127.0.0.1:{machine.s3_port}", method, path, body)
+            status, response = self._send(machine, method, path, body)
             if status not in (None, 500, 503) or time.monotonic() > deadline:
                 return status, response
             time.sleep(0.2)
 
-    def _send(self, host, method, path, body):
+    def _send(self, machine, method, path, body):
+        host = f"127.0.0.1:{machine.s3_port}"
         headers, _, _ = self._signer.sign(method, path, host, hashlib.sha256(body).hexdigest())
         try:
             with contextlib.closing(http.client.HTTPConnection(host, timeout=60)) as connection:
