@@ -101,8 +101,9 @@ class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<Fil
     disk.faults.failing_prefix.clear();
     disk.wipe(directory);
     node::Node& owner = node(machine);
-    ASSERT_TRUE(run_on(
-        machine, owner.drives().change_to(drives::drive_parts_of(owner.config()), directory)));
+    const auto replaced = run_on(
+        machine, owner.drives().change_to(drives::drive_parts_of(owner.config()), directory));
+    ASSERT_TRUE(replaced) << replaced.error().to_string();
     await_health();
   }
   void lose_and_replace_nodes(std::size_t count) {

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "env/disk_rest.h"
+#include "shard/drives/move_room.h"
 #include "shard/drives/placed_writer.h"
 #include "telemetry/log.h"
 
@@ -154,16 +155,18 @@ Task<Result<T>> DriveSet::read_from_holder(StoreRead<T> read, PooledKey key, Wri
   if (write_id == WriteId{}) {
     PREDA_CO_TRY(write_id, co_await newest_of(key, deadline));
   }
+  std::optional<Error> problem;  // a dying drive also fails for shards that another one holds
   for (MoveWatch watch{drop_count_}; watch.looks();) {
     for (Drive* const drive : order_of(key)) {
       if (!takes_part(*drive)) continue;
       Task<Result<T>> reading =
           std::invoke(read, *drive->store, key, write_id, first, count, deadline);
       Result<T> result = co_await std::move(reading);
-      const bool is_elsewhere = !result && (result.error().code == ErrorCode::NotFound ||
-                                            result.error().code == ErrorCode::Unavailable);
-      if (!is_elsewhere) co_return result;
+      if (result) co_return result;
+      const ErrorCode code = result.error().code;
+      if (code != ErrorCode::NotFound && code != ErrorCode::Unavailable) problem = result.error();
     }
+    if (problem) co_return *problem;
   }
   co_return co_await not_found(key, "no such shard with this write id");
 }
@@ -243,8 +246,16 @@ Task<Result<std::unique_ptr<ShardWriter>>> DriveSet::begin(PooledKey key, ShardS
   std::vector<Drive*> order = order_of(key);
   std::stable_partition(order.begin(), order.end(),
                         [](Drive* drive) { return !drive->probe.is_slow(); });
-  std::stable_partition(order.begin(), order.end(), [this](Drive* drive) {
+  const auto others = std::stable_partition(order.begin(), order.end(), [this](Drive* drive) {
     return state_of(*drive) == DriveState::ok && !is_stalled(*drive);
+  });
+  // A rebuild relies on this to leave each drive its reserve.
+  std::stable_partition(others, order.end(), [this](Drive* drive) {
+    if (!takes_part(*drive) || is_stalled(*drive)) return false;
+    DriveInfo info;
+    info.state = state_of(*drive);
+    info.status = drive->store->status();
+    return room_for_moves(info, options_.store.near_full_share, options_.store.full_share) > 0;
   });
   Error reason = make_error(ErrorCode::Unavailable, "no drive is online");
   for (Drive* const drive : order) {
