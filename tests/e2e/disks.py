@@ -70,6 +70,7 @@ class Disk:
 
     def break_down(self):
         """From now on, every access to this ext4 fails with EIO."""
+        assert self.path.is_mount(), "the call would stop the file system that contains the path"
         descriptor = os.open(self.path, os.O_RDONLY)
         fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
         os.close(descriptor)

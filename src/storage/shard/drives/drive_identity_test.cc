@@ -205,6 +205,14 @@ TEST_F(DriveClaimTest, a_drive_that_is_erased_or_exchanged_while_in_use_fails) {
   EXPECT_THAT(machine_.failed, ::testing::UnorderedElementsAre("d0", "d1"));
 }
 
+TEST_F(DriveClaimTest, an_idle_drive_that_dies_fails) {
+  fill();
+  open();
+  machine_.faults["/d1/"] = "";
+  ASSERT_TRUE(machine_.run(pass((kDriveErrorsMax + 1) * kSpaceInterval)));
+  EXPECT_THAT(machine_.failed, ::testing::ElementsAre("d1"));
+}
+
 TEST_F(DriveClaimTest, a_drive_of_another_node_or_cluster_is_refused_by_name) {
   fill();
   machine_.options.store.node = NodeId{10};

@@ -273,6 +273,9 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
     const auto identity = decode_drive_identity(bytes->text());
     if (!identity || identity->drive == drive->id) co_return;
   } else if (bytes.error().code != ErrorCode::NotFound) {
+    // Without requests, nothing else notices that the disk has died.
+    if (bytes.error().code == ErrorCode::Io && takes_part(*drive))
+      note_error(*drive, DriveErrorKind::read, bytes.error());
     co_return;
   }
   drive->problem =
