@@ -55,10 +55,30 @@ TEST_F(ColdStart, outdated_voters_wait_for_one_that_starts_seconds_later) {
   EXPECT_EQ(leader_within(700ms), 3U);
 }
 
+TEST_F(ColdStart, a_voter_that_was_alone_for_a_minute_still_waits_for_the_newest) {
+  start(1, 7);
+  EXPECT_EQ(leader_within(60s), 0U);
+  start(2, 5);
+  EXPECT_EQ(leader_within(3s), 0U);
+  start(3, 9);
+  EXPECT_EQ(leader_within(700ms), 3U);
+}
+
+TEST_F(ColdStart, a_minority_with_the_newest_log_wins_when_outdated_voters_start_late) {
+  for (seed_ = 0; seed_ < 10; ++seed_) {
+    cores_.clear();
+    start(1, 7, 5);
+    start(2, 9, 5);
+    EXPECT_EQ(leader_within(30s), 0U);
+    for (const std::uint64_t id : {3U, 4U}) start(id, 5, 5);
+    EXPECT_EQ(leader_within(8s), 2U) << seed_;
+  }
+}
+
 TEST_F(ColdStart, a_majority_elects_a_leader_after_the_wait) {
   start(1, 5);
   start(2, 7);
-  EXPECT_EQ(leader_within(5500ms), 2U);
+  EXPECT_EQ(leader_within(6s), 2U);
 }
 
 TEST_F(ColdStart, outdated_voters_yield_while_the_newest_waits_for_an_absent_one) {

@@ -8,10 +8,10 @@
 namespace predastore::raft {
 namespace {
 
-// In election timeouts. A voter with a newer log may wait for absent voters too, so the others
-// yield to it for longer.
-constexpr int kColdStartWait = 5;
-constexpr int kNewerLogWait = 2 * kColdStartWait;
+// In election timeouts, from the first pre-vote that a majority grants. A voter with a newer log
+// may wait for absent voters too, so the others yield to it for longer.
+constexpr int kColdStartWait = 4;
+constexpr int kNewerLogWait = 9;
 
 // splitmix64 (Steele, Lea, Flood 2014): enough for jitter.
 std::uint64_t next_random(std::uint64_t& state) {
@@ -39,8 +39,7 @@ Core::Core(CoreOptions options, StoredState stored, Instant now)
   PREDA_ASSERT(commit_index_ <= log_.last_index());
   PREDA_ASSERT(log_.last_term() <= hard_state_.term);
   reset_election_deadline(now);
-  may_yield_ = options_.is_cold_start;
-  if (options_.is_cold_start) unanimous_until_ = now + kColdStartWait * options_.election_timeout;
+  if (options_.is_cold_start) cold_start_ = ColdStart{};
   // There is nobody to wait for.
   if (configuration().voter_count() == 1 && is_voter(options_.self)) election_deadline_ = now;
 }
@@ -62,9 +61,18 @@ std::size_t Core::granted_votes() const {
       std::ranges::count_if(votes_, [this](const auto& vote) { return is_voter(vote.first); }));
 }
 
+bool Core::awaits_all_voters(Instant now) const {
+  if (!cold_start_ || !cold_start_->majority_since) return false;
+  const int timeouts = cold_start_->has_met_newer_log ? kNewerLogWait : kColdStartWait;
+  return now < *cold_start_->majority_since + timeouts * options_.election_timeout;
+}
+
 // Only the voter with the newest log gets every pre-vote.
-bool Core::has_won_pre_vote(Instant now) const {
-  return granted_votes() >= (now < unanimous_until_ ? configuration().voter_count() : majority());
+void Core::count_pre_votes(Instant now) {
+  if (granted_votes() < majority()) return;
+  if (cold_start_ && !cold_start_->majority_since) cold_start_->majority_since = now;
+  if (granted_votes() == configuration().voter_count() || !awaits_all_voters(now))
+    begin_vote(now, false);
 }
 
 std::vector<VoterId> Core::other_voters() const {
@@ -205,12 +213,7 @@ void Core::become_follower(std::uint64_t term, std::optional<VoterId> leader, In
   leader_ = leader;
   progress_.clear();
   votes_.clear();
-  if (leader) end_cold_start();
-}
-
-void Core::end_cold_start() {
-  unanimous_until_ = Instant::min();
-  may_yield_ = false;
+  if (leader) cold_start_.reset();
 }
 
 void Core::set_may_lead(bool may_lead, Instant now) {
@@ -224,7 +227,7 @@ void Core::begin_pre_vote(Instant now) {
   // Asked once more soon: a message that was lost, or somebody who heard the leader a moment
   // longer, must not cost a whole time-out. Not for ever: many who ask without end would fill the
   // network.
-  if (role_ == Role::pre_candidate && now >= unanimous_until_) {
+  if (role_ == Role::pre_candidate && !awaits_all_voters(now)) {
     reset_election_deadline(now);
   } else {
     election_deadline_ =
@@ -241,7 +244,7 @@ void Core::begin_pre_vote(Instant now) {
     output_.messages.push_back(std::move(message));
   }
   votes_[options_.self] = true;
-  if (has_won_pre_vote(now)) begin_vote(now, false);
+  count_pre_votes(now);
 }
 
 void Core::begin_vote(Instant now, bool is_wanted_by_leader) {
@@ -265,7 +268,7 @@ void Core::become_leader(Instant now) {
   PREDA_ASSERT(role_ == Role::candidate && durable_term_ == hard_state_.term);
   role_ = Role::leader;
   leader_ = options_.self;
-  end_cold_start();
+  cold_start_.reset();
   votes_.clear();
   progress_.clear();
   add_missing_progress(now);
@@ -294,8 +297,8 @@ void Core::receive(Message message, Instant now) {
       message.kind == MessageKind::pre_vote || message.kind == MessageKind::vote;
   if (is_request) return receive_vote_request(message, now);
   if (message.kind == MessageKind::pre_vote_answer) {
-    if (message.is_rejected && message.hint == 1 && std::exchange(may_yield_, false))
-      unanimous_until_ = now + kNewerLogWait * options_.election_timeout;
+    if (message.is_rejected && message.hint == 1 && cold_start_)
+      cold_start_->has_met_newer_log = true;
     // A refusal carries the refuser's term; a grant the term that was asked for.
     if (message.is_rejected && message.term > hard_state_.term)
       return become_follower(message.term, std::nullopt, now);
@@ -378,12 +381,9 @@ void Core::receive_vote_answer(const Message& message, Instant now) {
       hard_state_.term + (is_pre_vote && message.from != options_.self ? 1 : 0);
   if (message.is_rejected || message.term != wanted) return;
   votes_[message.from] = true;
+  if (is_pre_vote) return count_pre_votes(now);
   // One's own vote is among them only when it is durable, so the majority is of durable votes.
   if (granted_votes() < majority()) return;
-  if (is_pre_vote) {
-    if (has_won_pre_vote(now)) begin_vote(now, false);
-    return;
-  }
   if (votes_.contains(options_.self)) become_leader(now);
 }
 

@@ -272,8 +272,8 @@ class Core {
 
   // core.cc: roles and elections
   void become_follower(std::uint64_t term, std::optional<VoterId> leader, Instant now);
-  void end_cold_start();
   void begin_pre_vote(Instant now);
+  void count_pre_votes(Instant now);
   void begin_vote(Instant now, bool is_wanted_by_leader);
   void receive_timeout_now(const Message& message, Instant now);
   void send_timeout_now();
@@ -290,7 +290,7 @@ class Core {
   bool is_voter(VoterId id) const { return configuration().is_voter(id); }
   bool may_stand() const;
   std::size_t granted_votes() const;
-  bool has_won_pre_vote(Instant now) const;
+  bool awaits_all_voters(Instant now) const;
   Duration random_below(Duration end);
   std::vector<VoterId> other_voters() const;
   void stage_save();
@@ -365,8 +365,11 @@ class Core {
   Role role_ = Role::follower;
   std::optional<VoterId> leader_;
   std::optional<Instant> leader_heard_;
-  Instant unanimous_until_ = Instant::min();  // a pre-vote needs all voters
-  bool may_yield_ = false;                    // a newer log extends that time, once
+  struct ColdStart {
+    std::optional<Instant> majority_since;
+    bool has_met_newer_log = false;
+  };
+  std::optional<ColdStart> cold_start_;  // until there is a leader
   Instant election_deadline_;
   Instant next_heartbeat_;
   Instant quorum_checked_;
