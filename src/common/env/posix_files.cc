@@ -43,15 +43,6 @@ bool is_want_of_means(int number) {
   return number == EMFILE || number == ENFILE || number == ENOMEM || number == ENOBUFS;
 }
 
-// Clearing the flag is not enough, because FUSE has passed it on to the underlying file.
-bool leave_direct_io(const OpenPath& file, int fd, int error_number) {
-  if (error_number != EINVAL || (::fcntl(fd, F_GETFL) & O_DIRECT) == 0) return false;
-  if (fd == file.write.get()) return ::dup3(file.read.get(), fd, O_CLOEXEC) >= 0;
-  const Descriptor cached{open_without_atime(file.path, O_RDONLY | O_CLOEXEC)};
-  (void)::posix_fadvise(cached.get(), 0, 0, POSIX_FADV_DONTNEED);
-  return ::dup3(cached.get(), fd, O_CLOEXEC) >= 0;
-}
-
 namespace {
 
 constexpr std::size_t kVectorMax = 512;  // buffers of one pwritev
@@ -463,6 +454,16 @@ Task<std::invoke_result_t<Call&, IoMonitor&>> on_thread(Lane& lane, std::string_
 }
 
 }  // namespace
+
+// Clearing the flag is not enough, because FUSE has passed it on to the underlying file.
+bool leave_direct_io(const OpenPath& file, int fd, int error_number) {
+  if (error_number != EINVAL || (::fcntl(fd, F_GETFL) & O_DIRECT) == 0) return false;
+  if (fd == file.write.get()) return ::dup3(file.read.get(), fd, O_CLOEXEC) >= 0;
+  const Result<Descriptor> cached = open_descriptor(file.path, O_RDONLY, *file.monitor);
+  if (!cached) return false;
+  (void)::posix_fadvise(cached->get(), 0, 0, POSIX_FADV_DONTNEED);
+  return ::dup3(cached->get(), fd, O_CLOEXEC) >= 0;
+}
 
 CacheView::CacheView(int fd) {
   struct stat status{};
