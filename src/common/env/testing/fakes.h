@@ -90,6 +90,7 @@ struct TestDisk {
       bool is_truncation = false;  // to `offset`
     };
     std::vector<Change> unsynced;
+    FileTimes times{};  // only a test sets them
   };
   std::map<std::string, std::shared_ptr<Inode>> live_names;
   std::map<std::string, std::shared_ptr<Inode>> durable_names;
@@ -136,7 +137,7 @@ struct TestDisk {
             apply(content, offset + at, std::string_view{bytes}.substr(at, 512));
         }
       }
-      *inode = Inode{content, content, {}};
+      *inode = Inode{content, content, {}, inode->times};
     }
     live_names = durable_names = names;
   }
@@ -194,6 +195,7 @@ class TestFile final : public File {
   Task<Result<std::uint64_t>> size_bytes() override {
     co_return std::uint64_t{inode_->live.size()};
   }
+  Task<Result<FileTimes>> times() override { co_return inode_->times; }
 
  private:
   TestDisk& disk_;

@@ -45,6 +45,7 @@ Duration pause_after(const ScrubStep& step, const ShardStoreOptions& options) {
   if (step.has_priority) {
     int parts = step.has_clients ? kPartsWithClients : 1;
     if (step.is_drive_busy) parts = kPartsOnBusyDrive;
+    if (step.size_bytes == 0) interval = Duration::max();  // a seek has no rate
     interval = std::min({interval, parts * step.duration, step.duration + kYieldMax});
   }
   if (step.is_drive_busy && options.scrub_bytes_per_second == 0)

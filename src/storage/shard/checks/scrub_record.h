@@ -58,13 +58,13 @@ struct ScrubRecord {
   std::vector<std::uint64_t> recent_damage{};
   std::vector<std::int64_t> faults_ms{};
   std::optional<std::int64_t> identity_created_ms{};  // of drive.id, which reveals a copied drive
-  std::optional<bool> is_checking{};                  // see ScrubStatus
+  std::optional<std::int64_t> checking_since_ms{};    // the opening after a crash or a copy
   std::uint32_t crc32 = 0;  // of the text before this field, which must stay the last one
 };
 BOOST_DESCRIBE_STRUCT(ScrubRecord, (),
                       (drive, is_suspect, pass, created_ms, last_pass_ms, last_damage_count,
-                       earlier_damage, recent_damage, faults_ms, identity_created_ms, is_checking,
-                       crc32))
+                       earlier_damage, recent_damage, faults_ms, identity_created_ms,
+                       checking_since_ms, crc32))
 
 std::string encode_scrub_record(ScrubRecord record);
 Result<ScrubRecord> decode_scrub_record(std::string_view text);

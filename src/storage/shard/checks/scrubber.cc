@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 #include <utility>
 
 #include "env/disk_rest.h"
@@ -23,6 +22,7 @@ constexpr int kPassesPerPeriodMax = 14;  // of a drive with little data
 constexpr Duration kBusyAfterTransfer = 100ms;
 constexpr Duration kOverdueGrace = 1h;          // also after a start, for a machine that was off
 constexpr std::int64_t kLastWritesMs = 60'000;  // a disk's cache may have lost these
+constexpr std::int64_t kFileTimeLagMs = 2'000;  // file times come from a coarse clock
 constexpr std::size_t kShardsPerReport = 1000;
 
 }  // namespace
@@ -72,7 +72,7 @@ ScrubStatus Scrubber::status() const {
   const WallTime now = env_.clock.wall_now();
   ScrubStatus status{.state = failed_pass_count_ > 0 ? ScrubState::failed : ScrubState::idle,
                      .is_suspect = record_.is_suspect || !rechecks_.empty(),
-                     .is_checking = record_.is_checking.value_or(false),
+                     .is_checking = record_.checking_since_ms.has_value(),
                      .has_completed_pass = record_.last_pass_ms.has_value(),
                      .age_seconds = static_cast<std::uint64_t>(record_.age(now).count()),
                      .last_damage_count = record_.last_damage_count,
@@ -121,25 +121,27 @@ Task<void> Scrubber::run_rechecks() {
   rechecks_.clear();
 }
 
-void Scrubber::note_opening(std::set<ShardFileId> recovered_files,
-                            std::int64_t identity_created_ms) {
-  recovered_files_ = std::move(recovered_files);
+void Scrubber::note_opening(Opening opening) {
+  recovered_files_ = std::move(opening.recovered_files);
   const FileUsage& usage = writer_->usage();
   for (auto id = usage.next_file({}); id; id = usage.next_file(id)) unchecked_files_.push_back(*id);
+  const std::int64_t created_ms = opening.identity_created_ms;
   bool is_copied = false;
-  if (identity_created_ms != 0 && record_.identity_created_ms != identity_created_ms) {
-    is_copied = std::exchange(record_.identity_created_ms, identity_created_ms).has_value();
+  if (created_ms != 0 && record_.identity_created_ms != created_ms) {
+    is_copied = std::exchange(record_.identity_created_ms, created_ms).has_value();
     save_soon();
   }
-  if (!is_copied && recovered_files_.empty()) return;
-  record_.is_checking = true;
+  interrupted_check_ms_ = record_.checking_since_ms;
+  if (interrupted_check_ms_ || (!is_copied && recovered_files_.empty())) return;
+  record_.checking_since_ms = opening.started_ms - kFileTimeLagMs;
   save_soon();
 }
 
 // Finds the files that a file system check or an interrupted copy has truncated or cleared.
 Task<void> Scrubber::check_files() {
   co_await save_if_due();
-  std::multimap<std::int64_t, ShardFileId> last_written;
+  std::vector<std::pair<std::int64_t, ShardFileId>> modified;
+  std::int64_t last_write_ms = 0;  // before the crash
   const std::vector<ShardFileId> ids = std::exchange(unchecked_files_, {});
   for (const ShardFileId id : ids) {
     if (is_stopping_) co_return;
@@ -150,16 +152,20 @@ Task<void> Scrubber::check_files() {
       continue;
     }
     const Result<FileTimes> times = co_await verifier_.check_end(id);
-    co_await pace(0, true);  // the rate limit would only prolong the check
+    // After a crash, the check does not yield, because no failure is allowed until it ends.
+    if (!record_.checking_since_ms) co_await pace(0, true);
     if (!times) co_await examine_file(id);
-    if (!times || times->modified_ms == 0 || !record_.is_checking) continue;
-    last_written.emplace(times->modified_ms, id);
-    last_written.erase(last_written.begin(),
-                       last_written.lower_bound(last_written.rbegin()->first - kLastWritesMs));
+    if (!times || times->modified_ms == 0 || !record_.checking_since_ms) continue;
+    modified.emplace_back(times->modified_ms, id);
+    if (!interrupted_check_ms_ || times->modified_ms < *interrupted_check_ms_)
+      last_write_ms = std::max(last_write_ms, times->modified_ms);
   }
-  for (const auto& [time, id] : last_written) co_await examine_file(id);
-  if (is_stopping_ || !record_.is_checking) co_return;
-  record_.is_checking.reset();
+  step_started_at_ = env_.clock.now();
+  for (const auto& [time_ms, id] : modified) {
+    if (time_ms >= last_write_ms - kLastWritesMs) co_await examine_file(id);
+  }
+  if (is_stopping_ || !record_.checking_since_ms) co_return;
+  record_.checking_since_ms.reset();
   save_soon();
 }
 

@@ -41,9 +41,14 @@ class Scrubber {
   // Before run(). Recovery cannot tell damage from a write that a crash has torn, so the drive is
   // suspect until this file has been compared with the index.
   void recheck(ShardFileId id) { rechecks_.insert(id); }
+  struct Opening {
+    std::int64_t started_ms = 0;
+    std::int64_t identity_created_ms = 0;
+    std::set<ShardFileId> recovered_files;
+  };
   // Before run(), which starts by checking the end of every file. After a crash, or if the drive
   // was copied, it also verifies the files that were written last.
-  void note_opening(std::set<ShardFileId> recovered_files, std::int64_t identity_created_ms);
+  void note_opening(Opening opening);
   void note_io_error();
   ScrubStatus status() const;
 
@@ -96,7 +101,8 @@ class Scrubber {
 
   std::set<ShardFileId> rechecks_;
   std::set<ShardFileId> recovered_files_;
-  std::vector<ShardFileId> unchecked_files_;  // those that existed at the opening
+  std::vector<ShardFileId> unchecked_files_;          // those that existed at the opening
+  std::optional<std::int64_t> interrupted_check_ms_;  // a restart has ended the check since then
   bool has_passes_started_ = false;
   CurrentFile file_;
   std::set<ShardKey> unqueued_shards_;

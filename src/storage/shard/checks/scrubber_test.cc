@@ -128,6 +128,37 @@ TEST_F(ScrubSchedule, the_check_after_a_crash_is_reported_until_it_completes) {
   EXPECT_FALSE(status().is_suspect);
 }
 
+TEST_F(ScrubSchedule, a_restart_during_the_check_still_verifies_the_last_writes_before_the_crash) {
+  const auto set_modified = [this](std::uint32_t number, Duration after_now) {
+    const auto time = machine_.clock.wall_now().time_since_epoch() + after_now;
+    machine_.disk.live_names.at(locate(number).first)->times.modified_ms = time / 1ms;
+  };
+  set_modified(0, -10min);
+  corrupt(0);
+  restart();
+  EXPECT_TRUE(after(10ms).is_checking);
+  ASSERT_TRUE(machine_.run(machine_.store->close()));
+  set_modified(kShardCount - 1, 0s);  // recovery has sealed it
+  ASSERT_TRUE(machine_.open());
+  after(30s);
+  EXPECT_TRUE(queue_.contains(key_of(0)));
+}
+
+TEST_F(ScrubSchedule, a_copied_drive_is_checked_like_one_after_a_crash) {
+  const auto identity = std::make_shared<predastore::testing::TestDisk::Inode>();
+  machine_.disk.live_names[machine_.options.directory + "/drive.id"] = identity;
+  const auto is_checked_with_birth_time = [&](std::int64_t created_ms) {
+    after(10s);
+    EXPECT_TRUE(machine_.run(machine_.store->close()));
+    identity->times.created_ms = created_ms;
+    EXPECT_TRUE(machine_.open());
+    return status().is_checking;
+  };
+  EXPECT_FALSE(is_checked_with_birth_time(1));
+  EXPECT_FALSE(is_checked_with_birth_time(1));
+  EXPECT_TRUE(is_checked_with_birth_time(2));
+}
+
 TEST_F(ScrubSchedule, a_shard_with_several_damaged_segments_is_reported_once) {
   constexpr std::uint64_t kWriteId = 100;
   ASSERT_TRUE(machine_.run(testing::write_shard(

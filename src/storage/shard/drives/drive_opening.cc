@@ -273,7 +273,7 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
     const auto identity = decode_drive_identity(bytes->text());
     if (!identity || identity->drive == drive->id) co_return;
   } else if (bytes.error().code != ErrorCode::NotFound) {
-    // Without requests, nothing else notices that the disk has died.
+    // Without requests, nothing else notices that the file system has shut down.
     if (bytes.error().code == ErrorCode::Io && takes_part(*drive))
       note_error(*drive, DriveErrorKind::read, bytes.error());
     co_return;
@@ -373,8 +373,14 @@ Task<void> DriveSet::close_if_lost(Drive* drive) {
       !drive->is_told || takes_part(*drive) || changes_.available() == 0 ||
       env_.clock.now() < drive->failed_at + options_.give_up_after)
     co_return;
+  // Without the drive's threads the index closes on the loop, and would wait for a call that hangs.
+  if (drive->access && drive->access->late(Duration::zero())) co_return;
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
+  if (drive->access && drive->store != nullptr && drive->is_absent) {
+    drive->access->give_up();  // the index writes by path, which may now lead to another disk
+    drive->is_access_spent = true;
+  }
   if (drive->store != nullptr) (void)co_await drive->store->close();
   drive->lock.reset();
   drive->is_closed = true;

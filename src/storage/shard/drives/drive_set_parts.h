@@ -19,7 +19,7 @@ struct DriveSet::Drive {
 
   std::shared_ptr<DriveAccess> access;        // may be none
   std::shared_ptr<DriveAccess> first_access;  // after `access` was renewed; the stores refer to it
-  bool is_access_spent = false;               // given up by a replacement that failed
+  bool is_access_spent = false;               // given up, although the drive may return
   std::shared_ptr<void> lock;                 // that no other process uses it
   bool is_silent = false;                     // it does not answer, and nobody waits for it
   DriveId id;

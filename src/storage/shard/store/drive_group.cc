@@ -425,7 +425,9 @@ Task<Result<void>> DriveWriter::finish() {
     co_await abandon_file();
     co_return Result<void>{};
   }
-  co_return co_await seal_file();
+  Result<void> sealed = co_await seal_file();
+  open_.reset();  // a failed disk must be unmountable
+  co_return sealed;
 }
 
 }  // namespace predastore::shard

@@ -93,6 +93,7 @@ Task<Result<void>> ShardStore::recover() {
     publish(damage);
     if (found.empty() || found.back().file_id != damage.file_id) found.push_back(damage);
   };
+  const std::int64_t started_ms = env_.clock.wall_now().time_since_epoch().count();
   DriveLoader loader{env_, options_, collect};
   PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
   const auto identity = co_await load_file_times(env_.files, options_->directory + "/drive.id");
@@ -110,7 +111,8 @@ Task<Result<void>> ShardStore::recover() {
   start_upkeep();
   start_scrubber(std::move(scrub_record), found);
   if (options_->run_scrub) {
-    scrubber_->note_opening(std::move(loaded.recovered_files), identity ? identity->created_ms : 0);
+    scrubber_->note_opening(
+        {started_ms, identity ? identity->created_ms : 0, std::move(loaded.recovered_files)});
     tasks_.spawn(scrubber_->run());
   }
   co_return Result<void>{};
