@@ -131,7 +131,10 @@ void Node::start_tasks() {
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   parts.duties.spawn(watch_metadata_space());
-  if (options_.on_data_disk_failed && !is_read_only()) parts.duties.spawn(watch_data_disk());
+  if (options_.on_data_disk_failed && !is_read_only()) {
+    parts.duties.spawn(watch_data_disk());
+    parts.duties.spawn(forget_faults_of_replaced_disks());
+  }
   if (options_.copies) parts.duties.spawn(follow_drives());
 }
 

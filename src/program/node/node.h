@@ -229,7 +229,7 @@ class Node {
   Task<void> watch_room();
   Task<void> watch_metadata_space();
   Task<void> watch_data_disk();
-  Task<void> forget_fault_of_replaced_disk();
+  Task<void> forget_faults_of_replaced_disks();
   Task<void> follow_drives();
 
   Environment env_;

@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kDataDiskInterval = 5s;
 constexpr int kDataDiskFailuresMax = 3;  // consecutive ones
+constexpr Duration kReplacedDiskInterval = 15s;
 constexpr std::string_view kCopyOnDrive = "/metadata/copy/meta";
 
 // An error means that the disk has failed or is gone. Writes nothing while the disk seems to work,
@@ -37,7 +38,7 @@ Task<bool> is_disk_replaced(FileSystem* files, meta::MetadataDamage fault) {
   if (is_on_drive)
     path = fault.directory.substr(0, fault.directory.size() - kCopyOnDrive.size()) + "/drive.id";
   const auto times = co_await load_file_times(*files, std::move(path));
-  if (!times) co_return times.error().code == ErrorCode::NotFound;
+  if (!times) co_return !is_on_drive && times.error().code == ErrorCode::NotFound;
   co_return is_on_drive && times->created_ms > fault.found_ms;
 }
 
@@ -60,18 +61,21 @@ Task<void> Node::watch_data_disk() {
       options_.on_data_disk_failed(reason);
       co_return;
     }
-    co_await forget_fault_of_replaced_disk();
     (void)co_await parts_->stopping.sleep_for(kDataDiskInterval);
   }
 }
 
 // Uses the shared threads: the old disk may hang, and the metadata's threads must not.
-Task<void> Node::forget_fault_of_replaced_disk() {
+Task<void> Node::forget_faults_of_replaced_disks() {
   meta::DamageRecord& record = parts_->state_machine->damage_record();
-  const std::optional<meta::MetadataDamage> fault = record.recent_fault();
-  if (!fault || fault->directory == meta_directory(config())) co_return;
-  const bool is_replaced = co_await is_disk_replaced(&env_.files, *fault);
-  if (is_replaced) co_await record.forget_fault(fault->found_ms);
+  while (!parts_->stopping.is_stopping()) {
+    const std::optional<meta::MetadataDamage> fault = record.recent_fault();
+    if (fault && fault->directory != meta_directory(config())) {
+      const bool is_replaced = co_await is_disk_replaced(&env_.files, *fault);
+      if (is_replaced) co_await record.forget_fault(fault->found_ms);
+    }
+    (void)co_await parts_->stopping.sleep_for(kReplacedDiskInterval);
+  }
 }
 
 }  // namespace predastore::node

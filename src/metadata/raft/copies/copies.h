@@ -23,6 +23,7 @@ struct PlannedDrive {
   std::string place;
   DriveId id;  // changes when the drive is replaced
   bool is_working = true;
+  bool is_lost = false;  // for I/O errors, so its disk must be unmountable
   bool is_leaving = false;
   bool holds_active_copy = false;  // or fails together with the drive that does
   // Every write waits for all copies, so the other drives get one only if these do not suffice.

@@ -164,8 +164,13 @@ Task<void> Copies::open_drive(PlannedDrive drive, bool is_replaced) {
 Task<void> Copies::check_drive(PlannedDrive planned_drive) {
   if (is_closed_ || has_left_) co_return;
   const auto drive = records_->drive_at(planned_drive.place);
+  const auto slot = std::ranges::find(records_->slots(), drive, &CopyRecords::Slot::drive);
+  if (planned_drive.is_lost && !slot->has_stored) {
+    drive->unlock();
+    co_return;
+  }
   const auto found = co_await records_->probe(drive->place());
-  if (!planned_drive.is_working) drive->unlock();  // its disk must be unmountable
+  if (!planned_drive.is_working) drive->unlock();
   if (!found || !planned_drive.is_working) co_return;
   if (!found->record && !options_.drive_marker_file.empty()) {
     const std::string path = drive->place() + options_.drive_marker_file;
@@ -266,9 +271,9 @@ Task<Result<void>> Copies::drop_unplanned() {
       others_, [this](const auto& copy) { return copy->counts() && is_eligible(*copy->drive); });
   const bool has_enough = static_cast<std::size_t>(staying) + 1 >= plan_.wanted;
   for (const auto& copy : others_) {
-    const bool is_removed =
-        planned(*copy->drive) == nullptr || plan_.drives.size() < kCopyDrivesMin;
-    if (is_removed || (has_enough && staying > 0 && !is_eligible(*copy->drive)))
+    const PlannedDrive* const drive = planned(*copy->drive);
+    const bool is_removed = drive == nullptr || plan_.drives.size() < kCopyDrivesMin;
+    if (is_removed || ((has_enough || drive->is_lost) && staying > 0 && !is_eligible(*copy->drive)))
       copy->is_retired = true;
   }
   if (log_ == nullptr && has_copies_to_drop()) co_return co_await finish();  // there is no writer

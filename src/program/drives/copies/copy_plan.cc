@@ -58,6 +58,7 @@ raft::CopyPlan plan_copies(const CopyFacts& facts) {
     // The file system of a drive is unknown until the drive has opened.
     planned.is_working =
         drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding;
+    planned.is_lost = drive.is_given_up && drive.has_io_errors;
     planned.disk = drive.status.failure_domain();
     planned.is_leaving = drive.is_leaving;
     planned.is_preferred = drive.pool == preferred;
