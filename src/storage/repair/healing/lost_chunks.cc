@@ -24,13 +24,13 @@ auto is_chunk_of(const ChunkLayout& layout) {
 
 }  // namespace
 
-LostChunks::Standing LostChunks::observe(const ChunkLayout& layout) {
+LostChunks::Standing LostChunks::observe(const ChunkLayout& layout, bool seems_readable) {
   if (entries_.empty()) return Standing::unknown;
   const auto found = entries_.find(hash_of_chunk(layout));
   if (found == entries_.end()) return Standing::unknown;
   Entry& entry = found->second;
   // After a restore, the Adopter adds shards to chunks that seemed lost.
-  if (entry.generation != layout.generation) {
+  if (entry.generation != layout.generation || (seems_readable && !entry.has_result)) {
     forget(layout);
     return Standing::unknown;
   }
@@ -47,7 +47,8 @@ void LostChunks::record(const ChunkLayout& layout, const RepairAnswer& answer, b
   Entry entry{.generation = layout.generation,
               .shards_good = answer.shards_good,
               .awaits_drive = awaits_drive,
-              .is_logged = is_known && last->second.is_logged};
+              .is_logged = is_known && last->second.is_logged,
+              .has_result = answer.outcome == RepairOutcome::unrepairable};
   forget(layout);
   count(entry, 1);
   publish(layout, entry, progress_.damaged);

@@ -24,9 +24,10 @@ class LostChunks {
   LostChunks(Clock& clock, const HealOptions& options, HealProgress& progress, LossLog& log)
       : clock_(clock), options_(options), progress_(progress), log_(log) {}
 
-  // For a chunk that was read from the queue. One whose layout has changed is forgotten.
-  Standing observe(const ChunkLayout& layout);
-  // `awaits_drive`: an offline drive may have the shards, so the chunk counts as waiting.
+  // For a chunk that was read from the queue. One whose layout has changed is forgotten, and so is
+  // one without a result that `seems_readable` now.
+  Standing observe(const ChunkLayout& layout, bool seems_readable);
+  // `awaits_drive`: an offline drive or node may have the shards, so the chunk counts as waiting.
   void record(const ChunkLayout& layout, const RepairAnswer& answer, bool awaits_drive);
   // After an attempt without a result. True if the previous result still holds.
   bool keep(const ChunkLayout& layout);
@@ -51,6 +52,7 @@ class LostChunks {
     bool is_unconfirmed : 1 = false;
     bool awaits_drive : 1 = false;
     bool is_logged : 1 = false;
+    bool has_result : 1 = true;
   };
 
   void count(const Entry& entry, int change);

@@ -136,7 +136,7 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
     progress_.bytes_left += layout.size_bytes;
     ++progress_.chunks_by_redundancy[level_of(redundancy)];
   }
-  const LostChunks::Standing standing = lost_.observe(layout);
+  const LostChunks::Standing standing = lost_.observe(layout, redundancy >= 0);
   if (standing == LostChunks::Standing::resting) return;
   chunk.is_hopeless = standing == LostChunks::Standing::due;
   if (!planners_.of(chunk.item).is_workable(chunk.item)) {
@@ -218,6 +218,11 @@ void RepairBacklog::note(PendingChunk chunk, NodeId worker, const Result<RepairA
     return;
   }
   if (outcome == RepairOutcome::waiting && lost_.keep(layout)) return;
+  if (outcome == RepairOutcome::waiting && chunk.redundancy < 0 &&
+      planners_.of(chunk.item).has_absent_holder(layout)) {
+    trials_.erase(key);
+    return lost_.record(layout, RepairAnswer{}, true);
+  }
   lost_.forget(layout);
   if (outcome == RepairOutcome::repaired || outcome == RepairOutcome::gone) {
     trials_.erase(key);

@@ -136,7 +136,7 @@ TEST_F(BacklogTest, any_number_of_lost_chunks_rest_until_a_drive_returns) {
     std::uint32_t due = 0;
     for (std::uint32_t i = 0; i < kCount; ++i) {
       layout.chunk_index = ChunkIndex{i};
-      if (lost.observe(layout) == LostChunks::Standing::resting) continue;
+      if (lost.observe(layout, false) == LostChunks::Standing::resting) continue;
       ++due;
       lost.record(layout, {RepairOutcome::unrepairable, 0, 1}, false);
     }
@@ -150,6 +150,23 @@ TEST_F(BacklogTest, any_number_of_lost_chunks_rest_until_a_drive_returns) {
   EXPECT_EQ(count_due(), kCount);
   EXPECT_EQ(progress_.chunks_unrepairable, kCount);
   EXPECT_EQ(progress_.chunks_unconfirmed, 0U);
+}
+
+TEST_F(BacklogTest, unreadable_chunks_rest_while_a_holder_is_down) {
+  options_.retry_min = options_.retry_max = 1ms;
+  planner_.up.erase(NodeId{3});
+  for (const ChunkLayout& layout : queue(3, 1)) report(layout, 2);
+  update();
+  const Result<RepairAnswer> failure = make_error(ErrorCode::Unavailable, "no response");
+  while (auto chunk = backlog_.pop()) backlog_.note(*std::move(chunk), NodeId{1}, failure);
+  cluster_.advance(10ms);
+  update();
+  EXPECT_FALSE(backlog_.pop());
+  EXPECT_EQ(progress_.chunks_waiting, 3U);
+  EXPECT_EQ(progress_.chunks_unrepairable, 0U);
+  planner_.up.insert(NodeId{3});
+  update();
+  EXPECT_FALSE(backlog_.pop().value().is_hopeless);
 }
 
 TEST_F(BacklogTest, an_unrepairable_chunk_stays_reported_while_it_is_retried) {

@@ -31,32 +31,43 @@ Result<void> RepairPlanner::set_ring(const RingRecord& ring) {
   return {};
 }
 
-// Omits the drives that hold another shard of the chunk.
-RepairPlanner::DriveBytes RepairPlanner::rooms_for(const meta::RepairItem& item,
-                                                   NodeId node) const {
-  DriveBytes rooms;
-  const auto capacity = capacities.find(node);
-  if (capacity == capacities.end()) return rooms;
-  for (const auto& [drive, room_bytes] : capacity->second.rooms) {
-    auto left = static_cast<double>(room_bytes);
-    for (const DriveBytes& period : charges_) {
-      if (const auto charged = period.find(drive); charged != period.end()) left -= charged->second;
-    }
-    if (left > 0) rooms.emplace(drive, left);
-  }
+// A drive that holds another shard of the chunk has none.
+double RepairPlanner::room_on(const meta::RepairItem& item, NodeId node, ShortDriveId drive,
+                              std::uint64_t reported_bytes) const {
   for (std::uint8_t role = 0; role < item.layout.rs.width(); ++role) {
     const ShardPlace& place = item.layout.places[role];
-    if (place.node == node && place.drive != ShortDriveId{} && !is_lost(item, role))
-      rooms.erase(place.drive);
+    if (place.node == node && place.drive == drive && drive != ShortDriveId{} &&
+        !is_lost(item, role))
+      return 0;
   }
-  return rooms;
+  auto left = static_cast<double>(reported_bytes);
+  for (const DriveBytes& period : charges_) {
+    if (const auto charged = period.find(drive); charged != period.end()) left -= charged->second;
+  }
+  return std::max(left, 0.0);
+}
+
+// Runs for every node and chunk, so it usually stops at the first drive.
+bool RepairPlanner::has_room(const meta::RepairItem& item, NodeId node,
+                             const NodeCapacity& capacity) const {
+  double missing = static_cast<double>(item.layout.size_bytes) / item.layout.rs.data_shards;
+  for (const auto& [drive, room_bytes] : capacity.rooms) {
+    if (room_bytes > 0) missing -= room_on(item, node, drive, room_bytes);
+    if (missing < 0) return true;
+  }
+  return false;
 }
 
 // The node selects the drive, so each is charged in proportion to its room.
 void RepairPlanner::charge(const meta::RepairItem& item, const RepairOrder& order) {
   for (const DriveUse& use : uses_of(item, order)) {
-    if (use.written_bytes == 0) continue;
-    const DriveBytes rooms = rooms_for(item, use.node);
+    const auto capacity = capacities.find(use.node);
+    if (use.written_bytes == 0 || capacity == capacities.end()) continue;
+    DriveBytes rooms;
+    for (const auto& [drive, room_bytes] : capacity->second.rooms) {
+      if (const double room = room_on(item, use.node, drive, room_bytes); room > 0)
+        rooms.emplace(drive, room);
+    }
     const double total = sum_of(rooms);
     for (const auto& [drive, room] : rooms)
       charges_.front()[drive] += use.written_bytes * room / total;
@@ -77,9 +88,7 @@ ring::Space RepairPlanner::space_of(const meta::RepairItem& item, NodeId node,
   const auto found = capacities.find(node);
   if (found == capacities.end()) return ring::Space::ample;
   const NodeCapacity& capacity = found->second;
-  const double shard_bytes =
-      static_cast<double>(item.layout.size_bytes) / item.layout.rs.data_shards;
-  if (sum_of(rooms_for(item, node)) <= shard_bytes)
+  if (!has_room(item, node, capacity))
     return drive > capacity.open_drives ? ring::Space::none : ring::Space::reserved;
   if (drive > capacity.drives) return ring::Space::none;
   return capacity.is_near_full ? ring::Space::low : ring::Space::ample;
@@ -237,6 +246,12 @@ bool RepairPlanner::is_workable(const meta::RepairItem& item) const {
          std::ranges::any_of(places, [this](const ShardPlace& place) {
            return place.is_stored && up.contains(place.node);
          });
+}
+
+bool RepairPlanner::has_absent_holder(const ChunkLayout& layout) const {
+  return std::ranges::any_of(layout.places, [this](const ShardPlace& place) {
+    return place.is_stored && !place.is_missing && !up.contains(place.node);
+  });
 }
 
 bool RepairPlanner::lacks_only_space(const meta::RepairItem& item) const {

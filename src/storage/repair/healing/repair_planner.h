@@ -37,11 +37,14 @@ class RepairPlanner {
   // `capacities` is seconds old, so what is being written counts against it for a while.
   void charge(const meta::RepairItem& item, const RepairOrder& order);
   void expire_charges(Instant now);
+  bool has_absent_holder(const ChunkLayout& layout) const;
 
  private:
   using DriveBytes = std::map<ShortDriveId, double>;
 
-  DriveBytes rooms_for(const meta::RepairItem& item, NodeId node) const;
+  double room_on(const meta::RepairItem& item, NodeId node, ShortDriveId drive,
+                 std::uint64_t reported_bytes) const;
+  bool has_room(const meta::RepairItem& item, NodeId node, const NodeCapacity& capacity) const;
   ring::Space space_of(const meta::RepairItem& item, NodeId node, std::uint32_t drive) const;
   bool is_of_lost_drive(const meta::RepairItem& item, std::uint8_t role) const;
   std::optional<NodeId> best_node(const meta::RepairItem& item, const RepairOrder& order,
