@@ -137,11 +137,6 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   return general;
 }
 
-constexpr const char* kDataDiskStep =
-    "The disk also holds the node's data directory, so it cannot be unmounted while the node runs. "
-    "Stop the service on that machine, mount an empty disk at the same path, and start the "
-    "service. If no other voter or drive has the metadata, run `predastore meta backup` first.";
-
 const shard::DriveInfo* find_drive(const cluster::ClusterReport& report,
                                    const cluster::ProblemCause& cause) {
   const auto node = std::ranges::find(report.nodes, cause.node, &cluster::NodeReport::name);
@@ -150,9 +145,10 @@ const shard::DriveInfo* find_drive(const cluster::ClusterReport& report,
   return drive == node->drives.end() ? nullptr : &*drive;
 }
 
-// The failed drive whose replacement ends a shortage of space, or the wait of queued chunks.
-std::optional<cluster::ProblemCause> find_awaited_drive(const cluster::ClusterReport& report,
-                                                        const cluster::ProblemCause& cause) {
+// The failed drive, or the node that is down, whose shards have caused a shortage of space or wait
+// in the queue.
+std::optional<cluster::ProblemCause> find_awaited(const cluster::ClusterReport& report,
+                                                  const cluster::ProblemCause& cause) {
   const auto leader = std::ranges::find(report.nodes, report.leader, &cluster::NodeReport::id);
   const bool is_waiting = cause.kind == ProblemKind::repair_pending &&
                           leader != report.nodes.end() && leader->heal.progress.chunks_waiting > 0;
@@ -161,28 +157,52 @@ std::optional<cluster::ProblemCause> find_awaited_drive(const cluster::ClusterRe
                            cause.kind == ProblemKind::no_space;
   if (!is_waiting && !lacks_space) return std::nullopt;
   const shard::DriveInfo* const full = find_drive(report, cause);
+  std::optional<cluster::ProblemCause> awaited;
   for (const cluster::NodeReport& node : report.nodes) {
+    const repair::Outage* const outage = cluster::outage_of(report, node);
+    if (lacks_space && !node.is_up && outage != nullptr && outage->has_started && !awaited)
+      awaited = cluster::ProblemCause{.node = node.name};
     for (const shard::DriveInfo& drive : node.drives) {
       const bool is_in_pool = full != nullptr
                                   ? drive.pool == full->pool
                                   : cause.resource.empty() || cause.resource == drive.pool.name();
       // A drive that did not open may itself lack only space.
       if (drive.state == shard::DriveState::failed && drive.is_given_up && is_in_pool &&
-          !shard::is_out_of_space(drive))
-        return cluster::ProblemCause{.node = node.name, .drive = drive.place};
+          !shard::is_out_of_space(drive) && (!awaited || node.name == cause.node))
+        awaited = cluster::ProblemCause{.node = node.name, .drive = drive.place};
     }
   }
-  return std::nullopt;
+  return awaited;
 }
 
-// `cause` names a failed drive.
-void advise_replacement(const cluster::ClusterReport& report, const cluster::ProblemCause& cause,
-                        api::Problem& problem) {
-  const shard::DriveInfo* const drive = find_drive(report, cause);
-  problem.command = drive != nullptr && drive->has_data_directory
-                        ? "systemctl stop predastore"
-                        : fmt::format("predastore drive replace {} --node {}",
-                                      shell_word(cause.drive), shell_word(cause.node));
+// Its command must run on the node's own machine, so it stands only in the text.
+void advise_on_data_disk(const std::string& node, api::Problem& problem) {
+  problem.command.reset();
+  problem.next_step = fmt::format(
+      "This disk also holds the data directory, so it cannot be unmounted while the node runs. "
+      "After a cable or controller fault, restart node {0}. If the disk is broken, run `systemctl "
+      "stop predastore` on the machine of {0}, mount an empty disk at the same path, and start the "
+      "service. If no other voter or drive has the metadata, run `predastore meta backup` first.",
+      node);
+}
+
+void advise_on_awaited(const cluster::ClusterReport& report, const cluster::ProblemCause& cause,
+                       const cluster::ProblemCause& awaited, api::Problem& problem) {
+  const shard::DriveInfo* const drive = find_drive(report, awaited);
+  if (drive != nullptr && drive->has_data_directory)
+    return advise_on_data_disk(awaited.node, problem);
+  problem.next_step = fmt::format(
+      "{} {}. Repair rebuilds its shards on the other drives while they have space to spare, and "
+      "the rest waits for the replacement.",
+      drive != nullptr ? "Mount or replace the failed drive " + awaited.drive + " of node"
+                       : "Start or replace node",
+      awaited.node);
+  if (cause.kind != ProblemKind::repair_pending && cause.node != awaited.node)
+    problem.next_step +=
+        " If space stays short, remove other files from the file system, or add a drive.";
+  if (drive != nullptr)
+    problem.command = fmt::format("predastore drive replace {} --node {}",
+                                  shell_word(awaited.drive), shell_word(awaited.node));
 }
 
 // Then no leader can appear, however long the operator waits.
@@ -235,15 +255,12 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   if (problem.command && problem.command->starts_with("predastore drive add"))
     *problem.command += pool_option(report, cause);
   const shard::DriveInfo* const subject = find_drive(report, cause);
+  // While data is unreadable, the failed drives may have its only shards.
+  const auto awaited = verdict.is_readable ? find_awaited(report, cause) : std::nullopt;
   if (subject != nullptr && subject->has_data_directory) {
-    problem.next_step = kDataDiskStep;
-    advise_replacement(report, cause, problem);
-  } else if (const auto awaited = find_awaited_drive(report, cause)) {
-    problem.next_step = fmt::format(
-        "Replace the failed drive {} of node {}. Repair rebuilds its shards on the other drives "
-        "while they have space to spare, and the rest waits for the replacement.",
-        awaited->drive, awaited->node);
-    advise_replacement(report, *awaited, problem);
+    advise_on_data_disk(cause.node, problem);
+  } else if (awaited) {
+    advise_on_awaited(report, cause, *awaited, problem);
   }
   if (cause.kind == ProblemKind::node_down) {
     problem.command = "systemctl status predastore";

@@ -169,6 +169,27 @@ TEST(Status, the_advice_for_a_failed_drive_puts_a_restart_before_an_empty_disk) 
   }
 }
 
+TEST(Status, the_failed_disk_of_a_data_directory_gets_no_command_that_stops_another_node) {
+  ClusterReport report = three_nodes();
+  shard::DriveInfo& drive = report.nodes[2].drives.emplace_back();
+  drive.place = "drives/0";
+  drive.state = shard::DriveState::failed;
+  drive.has_data_directory = true;
+  report.nodes[2].drives.emplace_back().state = shard::DriveState::ok;
+  const api::Problem problem = problem_with_code(report, "drive_failed");
+  EXPECT_EQ(problem.command, std::nullopt);
+  EXPECT_THAT(problem.next_step, ::testing::ContainsRegex("restart node n3.*machine of n3.*empty"));
+}
+
+TEST(Status, drives_that_a_rebuild_has_filled_lead_to_the_dead_node) {
+  ClusterReport report = three_nodes();
+  report.nodes[0].drives.emplace_back().state = shard::DriveState::near_full;
+  report.nodes[2].is_up = false;
+  report.repair_settings.emplace().outages.nodes[report.nodes[2].id].has_started = true;
+  EXPECT_THAT(problem_with_code(report, "drive_near_full").next_step,
+              ::testing::StartsWith("Start or replace node n3."));
+}
+
 TEST(Status, the_advice_for_a_rebuild_follows_its_state) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_up = false;

@@ -31,9 +31,14 @@ Result<void> check_rebuild_fits(const cluster::ClusterReport& report, const std:
   for (const cluster::ClusterReport& part : cluster::pool_reports(report)) {
     const auto node = std::ranges::find(part.nodes, node_name, &cluster::NodeReport::name);
     if (node == part.nodes.end()) break;
+    const auto is_named = [&path](const shard::DriveInfo& drive) {
+      return path == drive.place || path == drive.directory;
+    };
+    // Only the node itself can resolve other spellings, such as links.
+    const auto whole = std::ranges::find(report.nodes, node_name, &cluster::NodeReport::name);
+    const bool is_other_spelling = std::ranges::none_of(whole->drives, is_named);
     for (const shard::DriveInfo& drive : node->drives) {
-      const bool is_named = path == drive.place || path == drive.directory;
-      if (is_named && drive.state == shard::DriveState::failed &&
+      if ((is_other_spelling || is_named(drive)) && drive.state == shard::DriveState::failed &&
           cluster::lacks_space_for(part, *node, drive))
         return make_error(ErrorCode::Conflict,
                           "cannot remove " + drive.place +

@@ -92,36 +92,59 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
   return bytes / shard_bytes * shard_seconds / streams;
 }
 
-// The bytes of a drive that repair can put on other drives; none if no drive could take a shard.
-// Every chunk is assumed to have the widest scheme, and the chunks to be spread evenly.
-std::optional<std::uint64_t> room_beside(const ClusterReport& part, const NodeReport& owner,
-                                         const shard::DriveInfo& lost) {
+// A drive, or on a ring by node a whole node, which holds at most one shard of a chunk.
+struct Place {
+  double live_bytes = 0;
+  double room_bytes = 0;
+};
+
+// Each place can take only the shards of the chunks that it lacks, so a large one may have room
+// that is of no use. The chunks are assumed to be spread evenly.
+double usable_room(const std::vector<Place>& places, double lost_bytes, std::size_t width) {
+  double all_bytes = lost_bytes;
+  for (const Place& place : places) all_bytes += place.live_bytes;
+  const auto share_lacking = [&](const Place& place) {
+    return std::max(0.0, 1 - place.live_bytes * static_cast<double>(width) / (all_bytes + 1));
+  };
+  double sum = 0;
+  for (const Place& place : places) sum += share_lacking(place);
+  const auto choices = static_cast<double>(places.size() + 1 - width);
+  double room = 0;
+  for (const Place& place : places) {
+    const double eligible = sum > 0 ? share_lacking(place) * choices / sum : 1;
+    room += std::min(place.room_bytes, eligible * lost_bytes + 1);
+  }
+  return room;
+}
+
+// Whether repair can put `bytes` of a drive on other drives; none if no drive could take a shard.
+// Every chunk is assumed to have the widest scheme.
+std::optional<bool> fits_beside(const ClusterReport& part, const NodeReport& owner,
+                                const shard::DriveInfo& lost, double bytes) {
   std::size_t width = 0;
   for (const RsConfig rs : part.stored_schemes) width = std::max<std::size_t>(width, rs.width());
-  std::size_t places = 0;
-  std::uint64_t on_owner = 0;
-  std::uint64_t everywhere = 0;
-  bool has_sibling = false;
+  const bool is_by_drive = part.shards_on_one_node > 1;
+  std::vector<Place> places;
+  std::optional<double> on_siblings;
   for (const NodeReport& node : part.nodes) {
     if (!node.is_up || !node.may_hold_data) continue;
-    std::size_t drives = 0;
+    bool is_first = true;
     for (const shard::DriveInfo& drive : node.drives) {
       if (&drive == &lost || is_offline(drive) || drive.is_leaving) continue;
-      const std::uint64_t room =
-          shard::room_for_moves(drive, part.near_full_share, part.full_share);
-      ++drives;
-      everywhere += room;
-      if (&node == &owner) on_owner += room;
+      const auto room =
+          static_cast<double>(shard::room_for_moves(drive, part.near_full_share, part.full_share));
+      if (&node == &owner && !is_by_drive) {
+        on_siblings = on_siblings.value_or(0) + room;
+        continue;
+      }
+      if (std::exchange(is_first, false) || is_by_drive) places.emplace_back();
+      places.back().live_bytes += static_cast<double>(drive.status.live_bytes);
+      places.back().room_bytes += room;
     }
-    if (&node == &owner) has_sibling = drives > 0;
-    if (part.shards_on_one_node > 1)
-      places += drives;
-    else if (&node != &owner && drives > 0)
-      ++places;
   }
-  if (places >= width) return everywhere;
-  if (part.shards_on_one_node > 1 || !has_sibling) return std::nullopt;
-  return on_owner;
+  if (places.size() < width)
+    return on_siblings ? std::optional{bytes <= *on_siblings} : std::nullopt;
+  return bytes <= on_siblings.value_or(0) + usable_room(places, bytes, width);
 }
 
 bool has_too_few_nodes(const ClusterReport& part) {
@@ -214,27 +237,31 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
 bool does_drive_rebuild_fit(const ClusterReport& part) {
   return std::ranges::all_of(part.nodes, [&part](const NodeReport& node) {
     return std::ranges::all_of(node.drives, [&](const shard::DriveInfo& drive) {
-      return is_offline(drive) ||
-             drive.status.live_bytes <= room_beside(part, node, drive).value_or(0);
+      const auto bytes = static_cast<double>(drive.status.live_bytes);
+      return is_offline(drive) || fits_beside(part, node, drive, bytes).value_or(bytes == 0);
     });
   });
 }
 
-// Once its shards are queued, the leader knows what is left of them. Before that, a drive that
-// never opened is assumed to have held as much as the fullest one.
+// A drive that never opened is assumed to have held as much as the fullest one. Once its shards are
+// queued, less may be left. A new or paused leader has not measured all queued chunks.
 bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
                      const shard::DriveInfo& failed) {
-  const std::optional<std::uint64_t> room = room_beside(part, node, failed);
-  const auto leader = std::ranges::find(part.nodes, part.leader, &NodeReport::id);
-  if (!room || leader == part.nodes.end()) return false;
-  if (shard::is_accounted_for(failed))
-    return leader->heal.progress.bytes_left / part.rs.data_shards > *room;
   std::uint64_t held = failed.status.live_bytes;
   if (failed.status.capacity_bytes == 0) {
     for (const shard::DriveInfo& drive : node.drives)
       held = std::max(held, drive.status.live_bytes);
   }
-  return held > *room;
+  auto left = static_cast<double>(held);
+  const auto leader = std::ranges::find(part.nodes, part.leader, &NodeReport::id);
+  if (shard::is_accounted_for(failed) && part.state && leader != part.nodes.end()) {
+    const repair::HealProgress& progress = leader->heal.progress;
+    const std::uint64_t pending = part.state->repair_pending;
+    const auto unmeasured = static_cast<double>(pending - std::min(pending, progress.chunks_left));
+    left = std::min(left, static_cast<double>(progress.bytes_left) / part.rs.data_shards +
+                              unmeasured * average_shard_bytes(part, part.rs));
+  }
+  return !fits_beside(part, node, failed, left).value_or(true);
 }
 
 std::optional<std::string> migration_advice(const ClusterReport& report) {

@@ -57,6 +57,19 @@ bool fits_at(std::uint64_t percent, std::uint64_t nodes, std::size_t drives) {
   return does_drive_rebuild_fit(report);
 }
 
+TEST(RepairOutlook, the_room_of_a_drive_that_has_a_shard_of_most_chunks_does_not_count) {
+  ClusterReport report = full_cluster(1, 4);
+  report.stored_schemes = {RsConfig{2, 1}};
+  report.shards_on_one_node = 3;
+  constexpr std::uint64_t kGb = 1'000'000'000;
+  for (std::size_t i = 0; i < 4; ++i) {
+    shard::DriveStatus& status = report.nodes[0].drives[i].status;
+    status.capacity_bytes = (i < 2 ? 16'000 : 4'000) * kGb;
+    status.used_bytes = status.live_bytes = (i < 2 ? 6'000 : 3'400) * kGb;
+  }
+  EXPECT_FALSE(does_drive_rebuild_fit(report));
+}
+
 TEST(RepairOutlook, a_rebuild_fits_if_the_eligible_drives_stay_below_90_percent) {
   EXPECT_FALSE(fits_at(1, 3, 1));
   EXPECT_FALSE(fits_at(1, 1, 3));
