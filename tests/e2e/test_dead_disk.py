@@ -53,8 +53,11 @@ class ThreeMachines(DiskTest):
         builders.joined_nodes(site)
         for machine in site.machines:
             maintenance.add_drive(site, machine)
-        fullness.fill(site, 0.55)
-        self.assertIs(site.wait_until(is_healthy)["drive_rebuild_fits"], False)
+        fullness.fill(site, 0.3)
+        self.assertIs(site.wait_until(is_healthy)["drive_rebuild_fits"], True)
+        while site.wait_until(is_healthy, is_noted=False)["drive_rebuild_fits"]:
+            site.add_objects(count=4, size=harness.MIB)
+        site.add_objects(count=8, size=harness.MIB)
         site.start_background_writes()
         damaged, point = site.machines[2], site.machines[2].points[1]
         damaged.mounted[point].break_down()
@@ -62,8 +65,9 @@ class ThreeMachines(DiskTest):
         status = site.wait_until(lambda status: "drive_near_full" in codes(status))
         for problem in status["problems"]:
             self.assertNotIn("delete objects", problem["next_step"].lower(), problem)
-        removal = site.administer(damaged, "drive", "rm", point, check=False)
-        self.assertIn("uploads would stop", removal.stderr)
+        for spelling in (point, f"{point}/"):
+            removal = site.administer(damaged, "drive", "rm", spelling, check=False)
+            self.assertIn("uploads would stop", removal.stderr)
         site.add_objects(count=10, size=harness.MIB)  # more than the damaged node can take
         self.assertIn("drive_full", codes(site.wait_until(lambda status: status.get("complete"))))
         site.write()
@@ -95,9 +99,8 @@ class OneMachine(DiskTest):
         site = self.site
         builders.home_server(site)
         site.wait_until(any_drive_may_fail)
-        site.start_background_writes()
         machine = site.machines[0]
-        # This disk also has a copy of the metadata.
+        # No client writes, so its shard file stays open. It also has a copy of the metadata.
         point = next(each for each in machine.points if (each / "metadata/copy").exists())
         machine.mounted[point].break_down()
         self.replace_as_advised(machine, point)

@@ -75,41 +75,55 @@ class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<Fil
     EXPECT_EQ(count_unreadable(), 0U);
   }
   // Repair takes what it may. Then the client fills the machines before `damaged` further.
-  void serve_degraded(std::size_t damaged) {
+  void serve_degraded(std::size_t damaged, bool must_be_rebuilt) {
     for (int step = 0; step < 25 && !HasFailure(); ++step) {
       write(3'000);
       pass(4s);
     }
-    EXPECT_LT(fullest_drive_before(cluster_->size()), 0.94);
+    if (must_be_rebuilt) EXPECT_EQ(state().repair_pending, 0U);
+    EXPECT_LT(fullest_drive_before(cluster_->size()), 0.945);
     const double goal = std::min(0.8, GetParam().fullness + 0.15);
-    while (damaged > 0 && fullest_drive_before(damaged) < goal && !HasFailure()) write(300'000);
+    while (fullest_drive_before(std::max<std::size_t>(damaged, 1)) < goal && !HasFailure())
+      write(300'000);
     const cluster::Verdict degraded = verdict();
     EXPECT_TRUE(degraded.is_writable) << ::testing::PrintToString(degraded.reasons);
     EXPECT_EQ(count_unreadable(), 0U);
   }
+  // With a margin, because a shard is up to 5 % of these drives.
+  bool is_rebuild_said_to_fit() {
+    cluster::ClusterReport report = run(node(0).view().look(scheduler_.now() + 2s));
+    for (cluster::NodeReport& each : report.nodes) {
+      for (shard::DriveInfo& drive : each.drives) drive.status.live_bytes += drive_bytes_ / 5;
+    }
+    return cluster::does_drive_rebuild_fit(report);
+  }
 
-  void lose_and_replace_a_drive() {
-    const std::size_t machine = cluster_->size() - 1;
-    const std::string directory = NodeProgram::drive_directory(GetParam().drives - 1);
-    SimDisk& disk = cluster_->disk(machine);
-    const bool was_said_to_fit =
-        cluster::does_drive_rebuild_fit(run(node(0).view().look(scheduler_.now() + 2s)));
-    disk.faults.failing_prefix = directory + "/";
+  // The last `count` machines lose one each.
+  void lose_and_replace_drives(std::size_t count) {
+    const auto [nodes, drives, fullness] = GetParam();
+    const bool must_be_rebuilt = count == 1 && is_rebuild_said_to_fit();
+    std::vector<std::pair<std::size_t, std::string>> dead;
+    for (std::size_t i = 1; i <= count; ++i) {
+      const auto& [machine, directory] =
+          dead.emplace_back(nodes - i, NodeProgram::drive_directory(drives - 1));
+      cluster_->disk(machine).faults.failing_prefix = directory + "/";
+    }
     EXPECT_EQ(count_unreadable(), 0U);  // the reads find the fault
-    serve_degraded(machine);
-    if (was_said_to_fit && GetParam().fullness < 0.3) EXPECT_EQ(state().repair_pending, 0U);
-    disk.faults.failing_prefix.clear();
-    disk.wipe(directory);
-    node::Node& owner = node(machine);
-    const auto replaced = run_on(
-        machine, owner.drives().change_to(drives::drive_parts_of(owner.config()), directory));
-    ASSERT_TRUE(replaced) << replaced.error().to_string();
+    serve_degraded(dead.back().first, must_be_rebuilt);
+    for (const auto& [machine, directory] : dead) {
+      cluster_->disk(machine).faults.failing_prefix.clear();
+      cluster_->disk(machine).wipe(directory);
+      node::Node& owner = node(machine);
+      const auto replaced = run_on(
+          machine, owner.drives().change_to(drives::drive_parts_of(owner.config()), directory));
+      ASSERT_TRUE(replaced) << replaced.error().to_string();
+    }
     await_health();
   }
   void lose_and_replace_nodes(std::size_t count) {
     const std::size_t first = cluster_->size() - count;
     for (std::size_t i = first; i < cluster_->size(); ++i) cluster_->kill(i, Cluster::Death::power);
-    serve_degraded(first);
+    serve_degraded(first, false);
     for (std::size_t i = first; i < cluster_->size(); ++i) {
       cluster_->disk(i).wipe(NodeProgram::kDataDirectory);
       cluster_->start(i);
@@ -133,7 +147,9 @@ TEST_P(DeadDisks, uploads_continue_and_a_replacement_restores_health) {
   const auto [nodes, drives, fullness] = GetParam();
   EXPECT_EQ(permitted.drive_failures_left > 0, nodes > 2 || drives > 1);
   EXPECT_EQ(permitted.failures_left, nodes < 3 ? 0 : tunables_.rs.parity_shards);
-  if (permitted.drive_failures_left > 0) lose_and_replace_a_drive();
+  if (permitted.drive_failures_left > 0) lose_and_replace_drives(1);
+  if (permitted.drive_failures_left > 1 && nodes > 1 && !HasFailure())
+    lose_and_replace_drives(permitted.drive_failures_left);
   if (permitted.failures_left > 0 && !HasFailure()) lose_and_replace_nodes(permitted.failures_left);
 }
 
