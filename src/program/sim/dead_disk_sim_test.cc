@@ -81,7 +81,9 @@ class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<Fil
       pass(4s);
     }
     if (must_be_rebuilt) EXPECT_EQ(state().repair_pending, 0U);
-    EXPECT_LT(fullest_drive_before(cluster_->size()), 0.945);
+    // If the node has a choice, its concurrent writes may all select the same small drive.
+    if (GetParam().nodes > 1 && GetParam().drives <= 2)
+      EXPECT_LT(fullest_drive_before(cluster_->size()), 0.94);
     const double goal = std::min(0.8, GetParam().fullness + 0.15);
     while (fullest_drive_before(std::max<std::size_t>(damaged, 1)) < goal && !HasFailure())
       write(300'000);

@@ -208,7 +208,7 @@ TEST_F(DriveSetTest, errors_that_are_far_apart_do_not_take_a_drive_out) {
   open();
   const std::uint32_t number = key_on(0);
   for (std::size_t i = 0; i < 3 * kDriveErrorsMax; ++i) {
-    machine_.faults["/d0/"] = "read";
+    machine_.faults["/d0/shards/"] = "read";
     EXPECT_EQ(machine_.get(number).error().code, ErrorCode::Corruption);
     machine_.faults.clear();
     machine_.run_for(kDriveErrorWindow / 4);

@@ -323,6 +323,8 @@ TEST_F(DriveLoading, a_deleted_file_is_reported_within_an_hour_and_forgotten_aft
   machine_.options.run_scrub = true;
   machine_.options.scrub_bytes_per_second = 8;  // about 7 files an hour
   open();
+  machine_.settle();
+  files_read_.clear();  // by the check of their trailers
   const std::string last = machine_.disk.live_names.rbegin()->first;
   std::uint32_t number = 0;
   while (path_of(number) != last) ++number;
