@@ -141,7 +141,7 @@ void Scrubber::note_opening(Opening opening) {
 Task<void> Scrubber::check_files() {
   co_await save_if_due();
   std::vector<std::pair<std::int64_t, ShardFileId>> modified;
-  std::int64_t last_write_ms = 0;  // before the crash
+  std::optional<std::int64_t> last_write_ms;  // before the crash
   const std::vector<ShardFileId> ids = std::exchange(unchecked_files_, {});
   for (const ShardFileId id : ids) {
     if (is_stopping_) co_return;
@@ -158,11 +158,11 @@ Task<void> Scrubber::check_files() {
     if (!times || times->modified_ms == 0 || !record_.checking_since_ms) continue;
     modified.emplace_back(times->modified_ms, id);
     if (!interrupted_check_ms_ || times->modified_ms < *interrupted_check_ms_)
-      last_write_ms = std::max(last_write_ms, times->modified_ms);
+      last_write_ms = std::max(last_write_ms, std::optional{times->modified_ms});
   }
   step_started_at_ = env_.clock.now();
   for (const auto& [time_ms, id] : modified) {
-    if (time_ms >= last_write_ms - kLastWritesMs) co_await examine_file(id);
+    if (!last_write_ms || time_ms >= *last_write_ms - kLastWritesMs) co_await examine_file(id);
   }
   if (is_stopping_ || !record_.checking_since_ms) co_return;
   record_.checking_since_ms.reset();

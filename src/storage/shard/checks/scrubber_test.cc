@@ -144,6 +144,7 @@ TEST_F(ScrubSchedule, a_restart_during_the_check_still_verifies_the_last_writes_
 TEST_F(ScrubSchedule, a_copied_drive_is_checked_like_one_after_a_crash) {
   const auto identity = std::make_shared<testing::TestDisk::Inode>();
   machine_.disk.live_names[machine_.options.directory + "/drive.id"] = identity;
+  machine_.disk.live_names.at(locate(0).first)->times.modified_ms = 1;
   const auto is_checked_with_birth_time = [&](std::int64_t created_ms) {
     after(10s);
     EXPECT_TRUE(machine_.run(machine_.store->close()));
