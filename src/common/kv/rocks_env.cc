@@ -219,8 +219,21 @@ class Files final : public rocksdb::FileSystemWrapper {
       return FileSystemWrapper::NewSequentialFile(path, options, result, context);
     });
   }
+  // A closing database deletes the tables that it does not know. After a drive was given up, its
+  // path may lead to another disk.
+  IOStatus DeleteFile(const std::string& path, const IOOptions& options,
+                      IODebugContext* context) override {
+    if (const auto available = monitor_->available(); !available) return status_of(available);
+    return FileSystemWrapper::DeleteFile(path, options, context);
+  }
+  IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
+                      IODebugContext* context) override {
+    if (const auto available = monitor_->available(); !available) return status_of(available);
+    return FileSystemWrapper::RenameFile(from, to, options, context);
+  }
   IOStatus GetChildren(const std::string& path, const IOOptions& options,
                        std::vector<std::string>* result, IODebugContext* context) override {
+    if (const auto available = monitor_->available(); !available) return status_of(available);
     return with_means(
         *monitor_, [&] { return FileSystemWrapper::GetChildren(path, options, result, context); });
   }

@@ -98,6 +98,16 @@ class RocksFaults : public ::testing::Test {
   std::unique_ptr<KeyValueStore> store_;
 };
 
+TEST_F(RocksFaults, a_store_that_was_given_up_deletes_nothing_at_its_path) {
+  options_.monitor = std::make_shared<IoMonitor>();
+  open();
+  const std::string foreign = options_.path + "/000001.sst";
+  std::filesystem::copy_file(options_.path + "/CURRENT", foreign);
+  options_.monitor->give_up();
+  store_.reset();
+  EXPECT_TRUE(std::filesystem::exists(foreign));
+}
+
 // A failed write to it would end the process at the next line.
 TEST_F(RocksFaults, no_log_is_written_beside_the_data) {
   open();
