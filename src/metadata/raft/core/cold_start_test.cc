@@ -57,6 +57,9 @@ TEST_F(ColdStart, outdated_voters_wait_for_one_that_starts_seconds_later) {
 
 TEST_F(ColdStart, a_voter_that_was_alone_for_a_minute_still_waits_for_the_newest) {
   start(1, 7);
+  start(2, 5);
+  EXPECT_EQ(leader_within(3s), 0U);
+  cores_.erase(VoterId{2});
   EXPECT_EQ(leader_within(60s), 0U);
   start(2, 5);
   EXPECT_EQ(leader_within(3s), 0U);

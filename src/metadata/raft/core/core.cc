@@ -70,7 +70,11 @@ bool Core::awaits_all_voters(Instant now) const {
 // Only the voter with the newest log gets every pre-vote.
 void Core::count_pre_votes(Instant now) {
   if (granted_votes() < majority()) return;
-  if (cold_start_ && !cold_start_->majority_since) cold_start_->majority_since = now;
+  if (cold_start_) {
+    const Instant last = std::exchange(cold_start_->majority_seen, now);
+    if (!cold_start_->majority_since || now > last + kColdStartWait * options_.election_timeout)
+      cold_start_->majority_since = now;
+  }
   if (granted_votes() == configuration().voter_count() || !awaits_all_voters(now))
     begin_vote(now, false);
 }

@@ -366,7 +366,8 @@ class Core {
   std::optional<VoterId> leader_;
   std::optional<Instant> leader_heard_;
   struct ColdStart {
-    std::optional<Instant> majority_since;
+    std::optional<Instant> majority_since;  // without a long gap
+    Instant majority_seen{};
     bool has_met_newer_log = false;
   };
   std::optional<ColdStart> cold_start_;  // until there is a leader
