@@ -152,8 +152,10 @@ Task<void> Scrubber::check_files() {
       continue;
     }
     const Result<FileTimes> times = co_await verifier_.check_end(id);
-    // After a crash, the check does not yield, because no failure is allowed until it ends.
-    if (!record_.checking_since_ms) co_await pace(0, true);
+    // The check does not yield while redundancy is in doubt, or while an urgent pass waits for it.
+    const bool is_urgent =
+        record_.checking_since_ms || (record_.pass && record_.pass->has_priority);
+    if (!is_urgent) co_await pace(0, true);
     if (!times) co_await examine_file(id);
     if (!times || times->modified_ms == 0 || !record_.checking_since_ms) continue;
     modified.emplace_back(times->modified_ms, id);

@@ -23,6 +23,13 @@ std::string problem_of(const Error& error, std::string otherwise) {
   return kOutOfSpace;
 }
 
+// `bytes` are those of drive.id at the drive's path.
+bool is_gone(const Result<Buffer>& bytes, DriveId drive) {
+  if (!bytes) return bytes.error().code == ErrorCode::NotFound;
+  const auto identity = decode_drive_identity(bytes->text());
+  return identity && identity->drive != drive;
+}
+
 }  // namespace
 
 // ---- opening
@@ -269,12 +276,9 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
   const std::string path = drive->part.at.directory + "/drive.id";
   const auto bytes = co_await read_file(files, path, kDriveIdMaxBytes);
   if (closed_ || drive->is_former || drive->is_taken_out) co_return;
-  if (bytes) {
-    const auto identity = decode_drive_identity(bytes->text());
-    if (!identity || identity->drive == drive->id) co_return;
-  } else if (bytes.error().code != ErrorCode::NotFound) {
+  if (!is_gone(bytes, drive->id)) {
     // Without requests, nothing else notices that the file system has shut down.
-    if (bytes.error().code == ErrorCode::Io && takes_part(*drive))
+    if (!bytes && bytes.error().code == ErrorCode::Io && takes_part(*drive))
       note_error(*drive, DriveErrorKind::read, bytes.error());
     co_return;
   }
@@ -377,9 +381,14 @@ Task<void> DriveSet::close_if_lost(Drive* drive) {
   if (drive->access && drive->access->late(Duration::zero())) co_return;
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
-  if (drive->access && drive->store != nullptr && drive->is_absent) {
-    drive->access->give_up();  // the index writes by path, which may now lead to another disk
-    drive->is_access_spent = true;
+  if (drive->access && drive->store != nullptr && drive->is_taken_out) {
+    const std::string path = drive->part.at.directory + "/drive.id";
+    const auto bytes = co_await read_file(env_of(*drive).files, path, kDriveIdMaxBytes);
+    if (closed_) co_return;
+    if (is_gone(bytes, drive->id)) {
+      drive->access->give_up();  // the index writes by path, which now leads to another disk
+      drive->is_access_spent = true;
+    }
   }
   if (drive->store != nullptr) (void)co_await drive->store->close();
   drive->lock.reset();
