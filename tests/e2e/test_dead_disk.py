@@ -65,9 +65,10 @@ class ThreeMachines(DiskTest):
         status = site.wait_until(lambda status: "drive_near_full" in codes(status))
         for problem in status["problems"]:
             self.assertNotIn("delete objects", problem["next_step"].lower(), problem)
-        for spelling in (point, f"{point}/"):
-            removal = site.administer(damaged, "drive", "rm", spelling, check=False)
-            self.assertIn("uploads would stop", removal.stderr)
+        removal = site.administer(damaged, "drive", "rm", point, check=False)
+        self.assertIn("uploads would stop", removal.stderr)
+        removal = site.administer(damaged, "drive", "rm", f"{point}/", check=False)
+        self.assertIn("cannot remove", removal.stderr)
         site.add_objects(count=10, size=harness.MIB)  # more than the damaged node can take
         self.assertIn("drive_full", codes(site.wait_until(lambda status: status.get("complete"))))
         site.write()

@@ -255,10 +255,13 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   if (problem.command && problem.command->starts_with("predastore drive add"))
     *problem.command += pool_option(report, cause);
   const shard::DriveInfo* const subject = find_drive(report, cause);
-  // While data is unreadable, the failed drives may have its only shards.
-  const auto awaited = verdict.is_readable ? find_awaited(report, cause) : std::nullopt;
+  const auto awaited = find_awaited(report, cause);
   if (subject != nullptr && subject->has_data_directory) {
     advise_on_data_disk(cause.node, problem);
+  } else if (awaited && !verdict.is_readable) {
+    // The failed drives may have the only shards of that data.
+    problem.next_step = "First start the nodes that are down and mount the missing drives.";
+    problem.command.reset();
   } else if (awaited) {
     advise_on_awaited(report, cause, *awaited, problem);
   }

@@ -38,12 +38,14 @@ Result<void> check_rebuild_fits(const cluster::ClusterReport& report, const std:
     const auto whole = std::ranges::find(report.nodes, node_name, &cluster::NodeReport::name);
     const bool is_other_spelling = std::ranges::none_of(whole->drives, is_named);
     for (const shard::DriveInfo& drive : node->drives) {
-      if ((is_other_spelling || is_named(drive)) && drive.state == shard::DriveState::failed &&
-          cluster::lacks_space_for(part, *node, drive))
-        return make_error(ErrorCode::Conflict,
-                          "cannot remove " + drive.place +
-                              ": its shards would fill the other drives, and uploads would stop. "
-                              "Replace the drive, or add another one first");
+      if (drive.state != shard::DriveState::failed || !(is_other_spelling || is_named(drive)) ||
+          !cluster::lacks_space_for(part, *node, drive))
+        continue;
+      const char* const reason = is_other_spelling
+                                     ? "specify the path as `predastore drive ls` shows it"
+                                     : "its shards would fill the other drives, and uploads would "
+                                       "stop. Replace the drive, or add another one first";
+      return make_error(ErrorCode::Conflict, "cannot remove " + path + ": " + reason);
     }
   }
   return {};

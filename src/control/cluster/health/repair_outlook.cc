@@ -100,9 +100,8 @@ struct Place {
 
 // Each place can take only the shards of the chunks that it lacks, so a large one may have room
 // that is of no use. The chunks are assumed to be spread evenly.
-double usable_room(const std::vector<Place>& places, double lost_bytes, std::size_t width) {
-  double all_bytes = lost_bytes;
-  for (const Place& place : places) all_bytes += place.live_bytes;
+double usable_room(const std::vector<Place>& places, double all_bytes, double lost_bytes,
+                   std::size_t width) {
   const auto share_lacking = [&](const Place& place) {
     return std::max(0.0, 1 - place.live_bytes * static_cast<double>(width) / (all_bytes + 1));
   };
@@ -126,6 +125,7 @@ std::optional<bool> fits_beside(const ClusterReport& part, const NodeReport& own
   const bool is_by_drive = part.shards_on_one_node > 1;
   std::vector<Place> places;
   std::optional<double> on_siblings;
+  double all_bytes = bytes;
   for (const NodeReport& node : part.nodes) {
     if (!node.is_up || !node.may_hold_data) continue;
     bool is_first = true;
@@ -133,6 +133,7 @@ std::optional<bool> fits_beside(const ClusterReport& part, const NodeReport& own
       if (&drive == &lost || is_offline(drive) || drive.is_leaving) continue;
       const auto room =
           static_cast<double>(shard::room_for_moves(drive, part.near_full_share, part.full_share));
+      all_bytes += static_cast<double>(drive.status.live_bytes);
       if (&node == &owner && !is_by_drive) {
         on_siblings = on_siblings.value_or(0) + room;
         continue;
@@ -144,7 +145,7 @@ std::optional<bool> fits_beside(const ClusterReport& part, const NodeReport& own
   }
   if (places.size() < width)
     return on_siblings ? std::optional{bytes <= *on_siblings} : std::nullopt;
-  return bytes <= on_siblings.value_or(0) + usable_room(places, bytes, width);
+  return bytes <= on_siblings.value_or(0) + usable_room(places, all_bytes, bytes, width);
 }
 
 bool has_too_few_nodes(const ClusterReport& part) {
