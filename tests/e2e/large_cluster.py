@@ -97,6 +97,10 @@ class LargeCluster(harness.Cluster):
             return code == 0
 
         harness.wait_for("the replicas stop at the same entry", is_done, self.wait_seconds)
+        # A start after a crash verifies the last minute of writes. Real uploads take far longer.
+        for file in self.dir.glob("n*/data/drives/*/shards/*.shard"):
+            modified = file.stat().st_mtime - 3600
+            os.utime(file, (modified, modified))
 
     def reconcile(self):
         before = {number: self.metric(number, "reconcile_passes_total") for number in NODES}

@@ -146,8 +146,9 @@ Task<void> Scrubber::check_files() {
   for (const ShardFileId id : ids) {
     if (is_stopping_) co_return;
     has_new_pass_ = false;
-    // Recovery has just modified some files, so their times say nothing.
-    if (recovered_files_.contains(id)) {
+    if (const auto recovered = recovered_files_.find(id); recovered != recovered_files_.end()) {
+      if (!interrupted_check_ms_ && recovered->second != 0)
+        last_write_ms = std::max(last_write_ms, std::optional{recovered->second});
       co_await examine_file(id);
       continue;
     }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -44,7 +45,7 @@ class Scrubber {
   struct Opening {
     std::int64_t started_ms = 0;
     std::int64_t identity_created_ms = 0;
-    std::set<ShardFileId> recovered_files;
+    std::map<ShardFileId, std::int64_t> recovered_files;  // see LoadedDrive
   };
   // Before run(), which starts by checking the end of every file. After a crash, or if the drive
   // was copied, it also verifies the files that were written last.
@@ -100,7 +101,7 @@ class Scrubber {
   bool has_new_pass_ = false;  // it replaces the pass that run() is working on
 
   std::set<ShardFileId> rechecks_;
-  std::set<ShardFileId> recovered_files_;
+  std::map<ShardFileId, std::int64_t> recovered_files_;
   std::vector<ShardFileId> unchecked_files_;          // those that existed at the opening
   std::optional<std::int64_t> interrupted_check_ms_;  // a restart has ended the check since then
   bool has_passes_started_ = false;

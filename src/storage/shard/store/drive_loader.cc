@@ -161,7 +161,7 @@ Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
     }
     if (std::exchange(files_[id], row) != row) changed_rows_.insert(id);
     examined_[id] = found;
-    if (found.is_recovered) loaded_.recovered_files.insert(id);
+    if (found.last_write_ms) loaded_.recovered_files[id] = *found.last_write_ms;
   }
   report_all(recovery_.take_damage());
   DriveWriter::Start& start = loaded_.start;

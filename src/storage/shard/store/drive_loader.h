@@ -23,7 +23,8 @@ struct LoadedDrive {
   RebuildProgress rebuilt;  // no files: the index was kept
   std::uint64_t replayed_file_count = 0;
   std::vector<DriveRun> ended_runs;
-  std::set<ShardFileId> recovered_files;  // a crash had left them unsealed
+  // A crash had left them unsealed. With the time of their last write, or 0.
+  std::map<ShardFileId, std::int64_t> recovered_files;
   // The index lacks the new run or the live counts, so the drive must not be written.
   std::optional<Error> write_error;
 };

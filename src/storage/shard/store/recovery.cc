@@ -165,6 +165,7 @@ Task<Result<void>> FileRecovery::check_header(std::shared_ptr<File> file, ShardF
 
 Task<Result<FoundFile>> FileRecovery::seal(ShardFileId id, std::shared_ptr<File> file,
                                            std::uint64_t size_bytes) {
+  const Result<FileTimes> times = co_await file->times();
   PREDA_CO_TRY(const auto records, co_await scan(file, id, size_bytes));
   FooterBuilder footer;
   for (const RecordHeader& record : records) {
@@ -180,7 +181,7 @@ Task<Result<FoundFile>> FileRecovery::seal(ShardFileId id, std::shared_ptr<File>
   PREDA_CO_CHECK(co_await file->write(offset, BufferChain{std::move(aligned).freeze()}));
   PREDA_CO_CHECK(co_await file->sync());
   FoundFile found{id, offset + bytes.size(), footer.totals()};
-  found.is_recovered = true;
+  found.last_write_ms = times ? times->modified_ms : 0;
   found.trailer.file_id = id;
   found.trailer.footer_offset_bytes = offset;
   PREDA_CO_TRY(const Buffer last,

@@ -17,8 +17,8 @@ struct FoundFile {
   ShardFileId id;
   std::uint64_t size_bytes = 0;
   Trailer trailer;
-  bool has_trailer = true;    // a good one
-  bool is_recovered = false;  // it had none, and was sealed now
+  bool has_trailer = true;                      // a good one
+  std::optional<std::int64_t> last_write_ms{};  // only if it had none, and was sealed now
 };
 
 // The ids of the shard files in a drive's directory, sorted.
