@@ -56,10 +56,23 @@ void NodeHealth::rejected(NodeId node, const Error& error) {
 
 void NodeHealth::set_drives(NodeId node, Drives drives) {
   const std::lock_guard lock(mutex_);
+  unreported_.erase(node);
   drives_[node] = drives;
   if (drives == Drives{}) drives_.erase(node);
   std::erase_if(full_until_, [now = clock_.now()](const auto& full) { return full.second <= now; });
   has_drive_news_ = !drives_.empty() || !full_until_.empty();
+}
+
+void NodeHealth::await_report(NodeId node) {
+  set_drives(node, {});
+  const std::lock_guard lock(mutex_);
+  unreported_.insert(node);
+}
+
+bool NodeHealth::may_have_failed_drive(NodeId node) const {
+  if (working_drives(node) != kAllDrives) return true;
+  const std::lock_guard lock(mutex_);
+  return unreported_.contains(node);
 }
 
 ring::Space NodeHealth::space_of(NodeId node) const {
@@ -127,16 +140,28 @@ void NodeHealth::note(Failures& failures, Place place) {
 NodeHealth& PoolHealth::of(Pool pool) {
   if (pool.is_default()) return default_;
   const std::lock_guard lock(mutex_);
-  return others_.try_emplace(pool, clock_, backoff_min_, backoff_max_).first->second;
+  const auto [entry, is_new] = others_.try_emplace(pool, clock_, backoff_min_, backoff_max_);
+  if (is_new) {
+    for (const NodeId node : unreported_) entry->second.await_report(node);
+  }
+  return entry->second;
 }
 
 void PoolHealth::set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives) {
   drives.try_emplace(Pool{});
   {
     const std::lock_guard lock(mutex_);
+    unreported_.erase(node);
     for (const auto& [pool, health] : others_) drives.try_emplace(pool);
   }
   for (const auto& [pool, reported] : drives) of(pool).set_drives(node, reported);
+}
+
+void PoolHealth::await_report(NodeId node) {
+  const std::lock_guard lock(mutex_);
+  unreported_.insert(node);
+  default_.await_report(node);
+  for (auto& [pool, health] : others_) health.await_report(node);
 }
 
 }  // namespace predastore::chunk

@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 #include <mutex>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
@@ -52,8 +53,10 @@ class NodeHealth {
   void set_drives(NodeId node, Drives drives);
   ring::Space space_of(NodeId node) const;
   std::uint32_t working_drives(NodeId node) const;
-  // Such a node counts as down for writes when it is full (rule 38).
-  bool has_failed_drive(NodeId node) const { return working_drives(node) != kAllDrives; }
+  // Such a node counts as down for writes when it is full (rule 38). It includes one whose report
+  // is awaited, because either node has just started.
+  bool may_have_failed_drive(NodeId node) const;
+  void await_report(NodeId node);  // until set_drives()
   bool is_slow(NodeId node) const;
   bool may_sleep(NodeId node) const;
   // No node has failed, lost a drive, slowed down or run short of space, and no drive is idle.
@@ -90,6 +93,7 @@ class NodeHealth {
   mutable std::mutex mutex_;  // guards the members below, and writes to the flags above
   Failures read_;
   Failures write_;
+  std::set<NodeId> unreported_;
   std::map<NodeId, Drives> drives_;  // without those that have the defaults
   std::map<NodeId, Instant> full_until_;
   std::unordered_map<NodeId, std::uint64_t> room_for_moves_;  // looked up, never walked
@@ -108,6 +112,7 @@ class PoolHealth {
   NodeHealth& of(Pool pool);  // lives as long as this
   // Pools that are not listed get the defaults.
   void set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives);
+  void await_report(NodeId node);  // in all pools, and forgets the last one
 
  private:
   Clock& clock_;
@@ -116,6 +121,7 @@ class PoolHealth {
   NodeHealth default_;
   std::mutex mutex_;
   std::map<Pool, NodeHealth> others_;
+  std::set<NodeId> unreported_;
 };
 
 }  // namespace predastore::chunk
