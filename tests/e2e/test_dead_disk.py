@@ -107,6 +107,18 @@ class OneMachine(DiskTest):
         self.replace_as_advised(machine, point)
         self.expect_clean_health()
 
+    def test_the_disk_of_the_data_directory(self):
+        site = self.site
+        builders.home_server(site)
+        site.wait_until(any_drive_may_fail)
+        machine = site.machines[0]
+        point = machine.home / "data"
+        machine.mounted[point].break_down()
+        machine.wait_for_exit()
+        machine.start()
+        self.replace_as_advised(machine, point)
+        self.expect_clean_health()
+
     def test_files_that_changed_while_the_server_was_down(self):
         site = self.site
         builders.server_directories(site)

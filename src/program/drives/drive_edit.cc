@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "drives/drive_sections.h"
+#include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 
@@ -30,12 +31,22 @@ Result<DriveEdit> edit_to(const ConfigFile& file, Result<std::string> text,
 
 // The server never creates the directory: a remote caller cannot see on which disk it would be.
 Result<void> check_usable(const node::Config& config, const std::string& path) {
+  PREDA_CHECK(check_fstab(path));
   if (::access(path.c_str(), R_OK | W_OK) == 0) return check_new_drive(config, path);
   const std::string reason = std::generic_category().message(errno);
   return make_error(ErrorCode::Conflict,
                     fmt::format("node {} cannot use {}: {}. Mount the disk, create the directory, "
                                 "and make the server's user its owner",
                                 config.node_name, path, reason));
+}
+
+// A new disk at the data directory lacks the drive's directory, which the node then creates.
+Result<void> check_replacement(const node::Config& config, const std::string& path) {
+  const std::string data = resolved_path(config.data_dir);
+  const bool is_on_new_data_disk = resolved_path(path).starts_with(data + "/drives/") &&
+                                   MountTable::load().mount_point_of(data) == data;
+  if (!is_on_new_data_disk || ::access(path.c_str(), F_OK) == 0) return check_usable(config, path);
+  return ::access(data.c_str(), R_OK | W_OK) == 0 ? Result<void>{} : check_usable(config, data);
 }
 
 Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& call,
@@ -137,7 +148,7 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
     return plan_removal(file, drive, admin::drive_at(running, drive.place));
   // DriveSet decides whether a directory with files is a drive of this node.
   if (call.verb == DriveVerb::replace && is_unused(drive.directory)) {
-    PREDA_CHECK(check_usable(file.config, drive.directory));
+    PREDA_CHECK(check_replacement(file.config, drive.directory));
   }
   return DriveEdit{file, file, drive.place};
 }

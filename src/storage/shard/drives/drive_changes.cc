@@ -36,7 +36,9 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
   if (to_replace != nullptr && (takes_part(*to_replace) || to_replace->is_opening))
     co_return make_error(
         ErrorCode::Conflict,
-        fmt::format("cannot replace the drive at {}: it is in service. Remove it first", replaced));
+        fmt::format("cannot replace the drive at {}: it is in service on this node. If the failed "
+                    "drive is on another node, name that one with --node",
+                    replaced));
   // What can be refused comes first.
   for (const DrivePart& part : wanted) {
     Drive* const there = find_in(part.at.directory);
@@ -104,6 +106,12 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
   list_ = std::move(claim.list);
   lock = {};
   take_claim(*drive, std::move(claim.drives.front()));
+  if (drive->open_error && replaced != nullptr) {
+    co_return make_error(
+        drive->open_error->code,
+        drive->problem +
+            ". Unmount the failed disk, and mount an empty one that the server's user owns");
+  }
   if (drive->open_error) co_return *drive->open_error;
   Drive* const added = drive.get();
   added->is_opening = true;

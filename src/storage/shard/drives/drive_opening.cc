@@ -375,7 +375,7 @@ Task<void> DriveSet::close_if_lost(Drive* drive) {
   const bool is_full = drive->open_error && drive->open_error->code == ErrorCode::NoSpace;
   if (closed_ || drive->is_former || drive->is_closed || drive->is_opening || is_full ||
       !drive->is_told || takes_part(*drive) || changes_.available() == 0 ||
-      env_.clock.now() < drive->failed_at + options_.give_up_after)
+      (drive->store != nullptr && env_.clock.now() < drive->failed_at + options_.give_up_after))
     co_return;
   // Without the drive's threads the index closes on the loop, and would wait for a call that hangs.
   if (drive->access && drive->access->late(Duration::zero())) co_return;
