@@ -101,7 +101,7 @@ class LateDisks(test_server_directory.DirectoryTest):
         self.wait_for_failed_drives(2)
 
         self.wait_for_problem("4 chunks have too few intact shards while drives are offline")
-        self.expect_log("failed to repair a chunk", count=4)
+        self.wait_for_report("heal status", lambda status: status["chunks_waiting"] == 4)
         self.assertEqual(self.report("heal status")["chunks_unrepairable"], 0)
         self.assertEqual(self.problems(code="data_damaged"), "")
         with self.assertRaises(ClientError) as raised:

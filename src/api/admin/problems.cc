@@ -150,8 +150,9 @@ const shard::DriveInfo* find_drive(const cluster::ClusterReport& report,
 std::optional<cluster::ProblemCause> find_awaited(const cluster::ClusterReport& report,
                                                   const cluster::ProblemCause& cause) {
   const auto leader = std::ranges::find(report.nodes, report.leader, &cluster::NodeReport::id);
-  const bool is_waiting = cause.kind == ProblemKind::repair_pending &&
-                          leader != report.nodes.end() && leader->heal.progress.chunks_waiting > 0;
+  const bool is_waiting =
+      cause.kind == ProblemKind::repair_pending && leader != report.nodes.end() &&
+      leader->heal.progress.chunks_waiting > 0 && !leader->heal.progress.is_paused;
   const bool lacks_space = cause.kind == ProblemKind::drive_full ||
                            cause.kind == ProblemKind::drive_near_full ||
                            cause.kind == ProblemKind::no_space;
@@ -236,6 +237,8 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   Advice advice = row == kAdvice.end() ? kAdvice.front() : *row;
   if (cause.advice != nullptr) advice = *cause.advice;
   if (cause.kind == ProblemKind::node_rebuild) advice = rebuild_advice(report, cause.node, advice);
+  if (cause.kind == ProblemKind::repair_pending && report.state && report.state->is_heal_paused)
+    advice = {advice.code, "Repair is paused. Resume it.", "heal resume"};
   const bool is_about_votes =
       cause.kind == ProblemKind::voter_failed || cause.kind == ProblemKind::no_quorum;
   if (is_about_votes && have_all_voters_failed(report)) {

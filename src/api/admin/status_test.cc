@@ -190,6 +190,13 @@ TEST(Status, drives_that_a_rebuild_has_filled_lead_to_the_dead_node) {
               ::testing::StartsWith("Start or replace node n3."));
 }
 
+TEST(Status, chunks_that_wait_for_a_paused_repair_lead_to_its_resumption) {
+  ClusterReport report = three_nodes();
+  report.state->repair_pending = 5;
+  report.state->is_heal_paused = true;
+  EXPECT_EQ(problem_with_code(report, "repair_pending").command, "predastore heal resume");
+}
+
 TEST(Status, the_advice_for_a_rebuild_follows_its_state) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_up = false;

@@ -14,6 +14,7 @@
 #include "cluster/health/scheme_checks.h"
 #include "cluster/health/zones.h"
 #include "model/rs_scheme.h"
+#include "shard/drives/replaced_drive.h"
 
 namespace predastore::cluster {
 namespace {
@@ -137,13 +138,21 @@ std::string no_space_text(const ClusterReport& part) {
       places_with_room(part) >= std::max<std::size_t>(part.write_quorum, part.rs.width())
           ? fmt::format(" by the widest scheme in use; {} still fits", to_text(part.rs))
           : "";
+  const bool has_outage = std::ranges::any_of(part.nodes, [](const NodeReport& node) {
+    return node.may_hold_data &&
+           (!node.is_up || std::ranges::any_of(node.drives, [](const auto& drive) {
+             return drive.state == shard::DriveState::failed && !shard::is_out_of_space(drive);
+           }));
+  });
+  const char* remedy =
+      does_deleting_help(part) ? "Delete objects" : "Free space on their file systems";
+  if (has_outage) remedy = "Start the nodes that are down, replace failed drives";
   return fmt::format(
       "new objects{} are rejected: {} of {} {} have free space, and {} are required{}. "
       "{}, or add drives or nodes{}",
       in_pool(part), places_with_room(part),
       is_by_drive ? drive_count(part) : ring_node_count(part), is_by_drive ? "drives" : "nodes",
-      places_required(part), scope,
-      does_deleting_help(part) ? "Delete objects" : "Free space on their file systems", hint);
+      places_required(part), scope, remedy, hint);
 }
 
 void judge_space(const ClusterReport& part, const std::vector<ClusterReport>& parts,
