@@ -1,5 +1,5 @@
-"""Disks for tests: each is a tmpfs or an ext4 in a private mount namespace, and can be moved between mount
-points, copied and discarded. Requires root."""
+"""Disks for tests: each is a tmpfs or an ext4 in a private mount namespace, and can be moved
+between mount points, copied and discarded. Requires root."""
 import ctypes
 import fcntl
 import functools

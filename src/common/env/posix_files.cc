@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
@@ -47,33 +46,10 @@ namespace {
 
 constexpr std::size_t kVectorMax = 512;  // buffers of one pwritev
 constexpr std::size_t kCachedReadMax =
-    1024 * 1024 + 64 * 1024;               // so long the loop may copy at once
-constexpr std::size_t kBlockBytes = 4096;  // the smallest page size
-constexpr std::uint64_t kInodesMin = 64;   // below that a drive takes no new shards
-constexpr std::size_t kViewStepBytes = 64u << 20;
+    1024 * 1024 + 64 * 1024;              // so long the loop may copy at once
+constexpr std::uint64_t kInodesMin = 64;  // below that a drive takes no new shards
 // Up to this size, copying on the loop and using the ring costs less than waking a thread.
 constexpr std::size_t kRingPrepareMaxBytes = 256 * 1024;
-
-// How many pages of a stretch of a file are in the page cache; none where the kernel (before 6.5)
-// or a sandbox has no cachestat(2).
-std::optional<std::uint64_t> cached_pages(int fd, std::uint64_t offset_bytes,
-                                          std::uint64_t size_bytes) {
-  constexpr long kCachestat = 451;  // on every architecture; headers of older systems lack it
-  struct Range {
-    std::uint64_t offset_bytes, size_bytes;
-  } range{offset_bytes, size_bytes};
-  struct Counts {
-    std::uint64_t cached, dirty, in_writeback, evicted, recently_evicted;
-  } counts{};
-  if (::syscall(kCachestat, fd, &range, &counts, 0U) != 0) return std::nullopt;
-  return counts.cached;
-}
-
-// Of the page cache: 4096 on amd64, on ARM also 16 or 64 KiB.
-std::size_t page_bytes() {
-  static const auto bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
-  return bytes;
-}
 
 bool is_full(int number) { return number == ENOSPC || number == EDQUOT; }
 
@@ -463,41 +439,6 @@ bool leave_direct_io(const OpenPath& file, int fd, int error_number) {
   if (!cached) return false;
   (void)::posix_fadvise(cached->get(), 0, 0, POSIX_FADV_DONTNEED);
   return ::dup3(cached->get(), fd, O_CLOEXEC) >= 0;
-}
-
-CacheView::CacheView(int fd) {
-  struct stat status{};
-  if (::fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) return;
-  if (cached_pages(fd, 0, page_bytes())) {
-    counted_fd_ = fd;
-    return;
-  }
-  // Beyond the end as well, for a file that still grows.
-  const auto end = static_cast<std::size_t>(status.st_size);
-  const std::size_t size = (end / kViewStepBytes + 1) * kViewStepBytes;
-  void* const begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED | MAP_NORESERVE, fd, 0);
-  if (begin == MAP_FAILED) return;
-  begin_ = begin;
-  size_ = size;
-}
-
-CacheView::~CacheView() {
-  if (begin_ != nullptr) ::munmap(begin_, size_);
-}
-
-bool CacheView::has(std::uint64_t offset_bytes, std::size_t size_bytes) const {
-  const std::size_t skip = offset_bytes % page_bytes();
-  const std::size_t count = (skip + size_bytes + page_bytes() - 1) / page_bytes();
-  if (counted_fd_ >= 0)
-    return size_bytes > 0 &&
-           cached_pages(counted_fd_, offset_bytes - skip, skip + size_bytes) == count;
-  if (size_bytes == 0 || offset_bytes + size_bytes > size_) return false;
-  std::array<unsigned char, kHugePageBytes / kBlockBytes + 2> pages;  // none is smaller
-  if (count > pages.size()) return false;
-  void* const first = static_cast<std::byte*>(begin_) + (offset_bytes - skip);
-  if (::mincore(first, count * page_bytes(), pages.data()) != 0) return false;
-  return std::all_of(pages.begin(), pages.begin() + static_cast<std::ptrdiff_t>(count),
-                     [](unsigned char page) { return (page & 1U) != 0; });
 }
 
 PosixFiles::PosixFiles(Lane& lane, std::shared_ptr<BufferPool> pool, LaneOf lane_of)

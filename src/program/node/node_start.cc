@@ -69,4 +69,17 @@ Task<Result<std::unique_ptr<Node>>> open_node_at(Environment env, drives::Metada
   co_return co_await Node::open(env, *endpoint.transport, std::move(options));
 }
 
+const char* exit_message(ExitCause cause) {
+  switch (cause) {
+    case ExitCause::failover:
+      return "stopped for a metadata failover; the next start uses a passive copy";
+    case ExitCause::diverged: return "stopped because the metadata copies have diverged";
+    case ExitCause::data_disk_failed:
+      return "stopped because the disk of the data directory has failed. Stop the service, repair "
+             "the disk or mount an empty one in its place, and start the service";
+    case ExitCause::rejected: break;
+  }
+  return "stopped because the cluster rejected this node";
+}
+
 }  // namespace predastore::node

@@ -16,6 +16,7 @@ enum class ExitCause : std::uint8_t {
   rejected,  // the cluster rejected the node's identity or metadata
   data_disk_failed,
 };
+const char* exit_message(ExitCause cause);
 
 // The parts of a start that differ between a server process and the simulator. Outlives the node.
 class Platform {

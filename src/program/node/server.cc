@@ -79,19 +79,6 @@ constexpr Duration kReadyWithin = 10s;
 // With fewer loops, the cores limit small writes before the home loop does.
 constexpr std::uint32_t kLoopsToOffloadQuic = 4;
 
-const char* exit_message(ExitCause cause) {
-  switch (cause) {
-    case ExitCause::failover:
-      return "stopped for a metadata failover; the next start uses a passive copy";
-    case ExitCause::diverged: return "stopped because the metadata copies have diverged";
-    case ExitCause::data_disk_failed:
-      return "stopped because the disk of the data directory has failed. Stop the service, repair "
-             "the disk or mount an empty one in its place, and start the service";
-    case ExitCause::rejected: break;
-  }
-  return "stopped because the cluster rejected this node";
-}
-
 // Nothing is owed to anybody yet, and an orderly end would first wait for what has just begun.
 [[noreturn]] void end_unserved(const Error& error) {
   telemetry::flush_log();
