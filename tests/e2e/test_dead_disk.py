@@ -71,6 +71,8 @@ class ThreeMachines(DiskTest):
         self.assertIn("cannot remove", removal.stderr)
         site.add_objects(count=10, size=harness.MIB)  # more than the damaged node can take
         self.assertIn("drive_full", codes(site.wait_until(lambda status: status.get("complete"))))
+        site.machines[1].stop()
+        site.machines[1].start()  # It does not know yet why the damaged node is full.
         site.write()
         site.verify()
 

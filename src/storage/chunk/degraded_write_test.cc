@@ -102,13 +102,15 @@ TEST_F(DegradedWrite, a_full_node_counts_as_down_only_while_it_has_a_failed_driv
   EXPECT_EQ(write().error().code, ErrorCode::NoSpace);
 }
 
-TEST_F(DegradedWrite, a_full_node_rejects_no_upload_before_its_first_report) {
+TEST_F(DegradedWrite, a_full_node_counts_as_down_only_by_its_report) {
   make(3, {2, 1}, DegradedWrites::protect);
   faults(1).is_full = true;
   service_->health().await_report(target_.candidates[1]);
-  expect_complete(write(), {1, 1});
-  service_->health().set_drives(target_.candidates[1], {.space = ring::Space::none});
+  EXPECT_FALSE(service_->health().awaits_report_of_full_node());
   EXPECT_EQ(write().error().code, ErrorCode::NoSpace);
+  EXPECT_TRUE(service_->health().awaits_report_of_full_node());
+  service_->health().set_drives(target_.candidates[1], {.space = ring::Space::none});
+  EXPECT_FALSE(service_->health().awaits_report_of_full_node());
 }
 
 TEST_F(DegradedWrite, a_substitute_is_preferred_to_a_narrower_scheme) {

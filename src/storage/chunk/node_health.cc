@@ -69,10 +69,11 @@ void NodeHealth::await_report(NodeId node) {
   unreported_.insert(node);
 }
 
-bool NodeHealth::may_have_failed_drive(NodeId node) const {
-  if (working_drives(node) != kAllDrives) return true;
+bool NodeHealth::awaits_report_of_full_node() const {
   const std::lock_guard lock(mutex_);
-  return unreported_.contains(node);
+  return std::ranges::any_of(full_until_, [this](const auto& full) {
+    return clock_.now() < full.second && unreported_.contains(full.first);
+  });
 }
 
 ring::Space NodeHealth::space_of(NodeId node) const {

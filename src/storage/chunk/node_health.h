@@ -53,10 +53,11 @@ class NodeHealth {
   void set_drives(NodeId node, Drives drives);
   ring::Space space_of(NodeId node) const;
   std::uint32_t working_drives(NodeId node) const;
-  // Such a node counts as down for writes when it is full (rule 38). It includes one whose report
-  // is awaited, because either node has just started.
-  bool may_have_failed_drive(NodeId node) const;
+  // Such a node counts as down for writes when it is full (rule 38).
+  bool has_failed_drive(NodeId node) const { return working_drives(node) != kAllDrives; }
   void await_report(NodeId node);  // until set_drives()
+  // A node has rejected a shard for lack of space, and its report may show a failed drive.
+  bool awaits_report_of_full_node() const;
   bool is_slow(NodeId node) const;
   bool may_sleep(NodeId node) const;
   // No node has failed, lost a drive, slowed down or run short of space, and no drive is idle.

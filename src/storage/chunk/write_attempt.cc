@@ -213,8 +213,7 @@ void WriteAttempt::fail(std::size_t index, Error error) {
   Role& role = *roles[index];
   role.phase = Phase::failed;
   // A chunk on a ring by drive is not written again, so a narrowed one needs all its shards.
-  role.is_outage =
-      health.may_have_failed_drive(role.node) && !(plan.is_by_drive() && rs() != target.rs);
+  role.is_outage = health.has_failed_drive(role.node) && !(plan.is_by_drive() && rs() != target.rs);
   role.error = std::move(error);
   role.queue.clear();
   // Overload fails the whole chunk, although a slow client learns that only with its next bytes.

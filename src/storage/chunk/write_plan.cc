@@ -39,7 +39,7 @@ void WritePlan::load_candidates() {
       space = ring::Space::none;
       is_lost = failure->second.code != ErrorCode::NoSpace;
     }
-    if (space == ring::Space::none && health_.may_have_failed_drive(node)) is_lost = true;
+    if (space == ring::Space::none && health_.has_failed_drive(node)) is_lost = true;
     const ring::Zone zone = i < target_.zones.size() ? target_.zones[i] : 0;
     // No client waits for a job, so its shards stay where the ring wants them.
     const bool is_slow = !target_.needs_all_shards && health_.is_slow(node);
@@ -191,7 +191,7 @@ bool WritePlan::substitute(std::size_t role, const Error& reason) {
   for (std::size_t i = 0; i < candidates_.size(); ++i) {
     if (candidates_[i].node != failed) continue;
     candidates_[i].space = ring::Space::none;
-    is_down_[i] = reason.code != ErrorCode::NoSpace || health_.may_have_failed_drive(failed);
+    is_down_[i] = reason.code != ErrorCode::NoSpace || health_.has_failed_drive(failed);
   }
   const auto best = best_for(role);
   if (!best) return false;

@@ -97,8 +97,11 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
   const Pool pool = context.ring.pool;
   Upload upload{*this, bucket, std::move(key), part_number, std::move(context), body, encryption};
   Result<Uploaded> uploaded = co_await upload.run();
-  if (!uploaded && has_pools && uploaded.error().code == ErrorCode::NoSpace &&
-      reason_of(uploaded) == Reason::none)
+  const bool lacks_space = !uploaded && uploaded.error().code == ErrorCode::NoSpace &&
+                           reason_of(uploaded) == Reason::none;
+  if (lacks_space && chunks_.health(pool).awaits_report_of_full_node())
+    co_return make_error(ErrorCode::Unavailable, "a full node has not reported its drives yet");
+  if (lacks_space && has_pools)
     co_return make_error(Reason::pool_full, pool.name() + ": " + uploaded.error().detail);
   if (!uploaded || is_queued_by_apply) co_return uploaded;
   // If the request is lost, the chunks keep their spare shard and only use more space.
