@@ -42,6 +42,7 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
 
 // A new disk at the data directory lacks the drive's directory, which the node then creates.
 Result<void> check_replacement(const node::Config& config, const std::string& path) {
+  PREDA_CHECK(check_fstab(resolved_path(path)));
   const std::string data = resolved_path(config.data_dir);
   const bool is_on_new_data_disk = resolved_path(path).starts_with(data + "/drives/") &&
                                    MountTable::load().mount_point_of(data) == data;

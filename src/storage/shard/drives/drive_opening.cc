@@ -381,13 +381,13 @@ Task<void> DriveSet::close_if_lost(Drive* drive) {
   if (drive->access && drive->access->late(Duration::zero())) co_return;
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
-  if (drive->access && drive->store != nullptr && drive->is_taken_out) {
+  if (drive->access && drive->store != nullptr) {
     const std::string path = drive->part.at.directory + "/drive.id";
     const auto bytes = co_await read_file(env_of(*drive).files, path, kDriveIdMaxBytes);
     if (closed_) co_return;
-    if (is_gone(bytes, drive->id)) {
-      drive->access->give_up();  // the index writes by path, which now leads to another disk
-      drive->is_access_spent = true;
+    if (drive->is_absent || is_gone(bytes, drive->id)) {
+      drive->access->give_up();  // the index writes by path, which may lead to another disk
+      drive->is_access_spent = drive->is_absent = drive->is_taken_out = true;
     }
   }
   if (drive->store != nullptr) (void)co_await drive->store->close();
