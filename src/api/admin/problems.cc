@@ -153,23 +153,24 @@ std::optional<cluster::ProblemCause> find_awaited(const cluster::ClusterReport& 
   const bool is_waiting =
       cause.kind == ProblemKind::repair_pending && leader != report.nodes.end() &&
       leader->heal.progress.chunks_waiting > 0 && !leader->heal.progress.is_paused;
-  const bool lacks_space = cause.kind == ProblemKind::drive_full ||
-                           cause.kind == ProblemKind::drive_near_full ||
-                           cause.kind == ProblemKind::no_space;
+  const bool is_rejecting = cause.kind == ProblemKind::no_space;
+  const bool lacks_space = is_rejecting || cause.kind == ProblemKind::drive_full ||
+                           cause.kind == ProblemKind::drive_near_full;
   if (!is_waiting && !lacks_space) return std::nullopt;
   const shard::DriveInfo* const full = find_drive(report, cause);
   std::optional<cluster::ProblemCause> awaited;
   for (const cluster::NodeReport& node : report.nodes) {
     const repair::Outage* const outage = cluster::outage_of(report, node);
-    if (lacks_space && !node.is_up && outage != nullptr && outage->has_started && !awaited)
+    const bool has_taken_space = lacks_space && outage != nullptr && outage->has_started;
+    if (!node.is_up && node.may_hold_data && (is_rejecting || has_taken_space) && !awaited)
       awaited = cluster::ProblemCause{.node = node.name};
     for (const shard::DriveInfo& drive : node.drives) {
       const bool is_in_pool = full != nullptr
                                   ? drive.pool == full->pool
                                   : cause.resource.empty() || cause.resource == drive.pool.name();
       // A drive that did not open may itself lack only space.
-      if (drive.state == shard::DriveState::failed && drive.is_given_up && is_in_pool &&
-          !shard::is_out_of_space(drive) && (!awaited || node.name == cause.node))
+      if (drive.state == shard::DriveState::failed && (drive.is_given_up || is_rejecting) &&
+          is_in_pool && !shard::is_out_of_space(drive) && (!awaited || node.name == cause.node))
         awaited = cluster::ProblemCause{.node = node.name, .drive = drive.place};
     }
   }

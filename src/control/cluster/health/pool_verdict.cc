@@ -129,24 +129,25 @@ std::string no_space_text(const ClusterReport& part) {
                     part.pool->name());
   else if (ring_node_count(part) < part.nodes.size())
     hint = ". Nodes outside the ring need `ring assign`";
-  if (has_full_zone(part))
-    return fmt::format(
-        "new objects{} are rejected: a zone is full, and the others would hold too many shards. "
-        "Delete objects, or add drives or nodes to that zone{}",
-        in_pool(part), hint);
-  const std::string scope =
-      places_with_room(part) >= std::max<std::size_t>(part.write_quorum, part.rs.width())
-          ? fmt::format(" by the widest scheme in use; {} still fits", to_text(part.rs))
-          : "";
   const bool has_outage = std::ranges::any_of(part.nodes, [](const NodeReport& node) {
     return node.may_hold_data &&
            (!node.is_up || std::ranges::any_of(node.drives, [](const auto& drive) {
              return drive.state == shard::DriveState::failed && !shard::is_out_of_space(drive);
            }));
   });
+  const char* const outage_remedy = "Bring back the missing nodes and drives";
+  if (has_full_zone(part))
+    return fmt::format(
+        "new objects{} are rejected: a zone is full, and the others would hold too many shards. "
+        "{}, or add drives or nodes to that zone{}",
+        in_pool(part), has_outage ? outage_remedy : "Delete objects", hint);
+  const std::string scope =
+      places_with_room(part) >= std::max<std::size_t>(part.write_quorum, part.rs.width())
+          ? fmt::format(" by the widest scheme in use; {} still fits", to_text(part.rs))
+          : "";
   const char* remedy =
       does_deleting_help(part) ? "Delete objects" : "Free space on their file systems";
-  if (has_outage) remedy = "Start the nodes that are down, replace failed drives";
+  if (has_outage) remedy = outage_remedy;
   return fmt::format(
       "new objects{} are rejected: {} of {} {} have free space, and {} are required{}. "
       "{}, or add drives or nodes{}",
