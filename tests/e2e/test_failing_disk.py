@@ -145,7 +145,8 @@ class FailingDisk(DirectoryTest):
         self.install("abc")
         self.end(self.process)
         (self.directory / "data/meta/state/DAMAGED").touch()
-        fault = {"directory": "a", "detail": "bad block", "found_ms": int(time.time() * 1000)}
+        fault = {"directory": str(self.directory / "data/meta"), "detail": "bad block",
+                 "found_ms": int(time.time() * 1000)}
         (self.directory / "data/meta/state.fault").write_text(json.dumps(fault))
         for command, code, text in (("fsck", 1, "is damaged"), ("recover", 0, "a passive copy")):
             words = [harness.BINARY, command, "--dir", self.directory]
