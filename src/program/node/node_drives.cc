@@ -266,8 +266,7 @@ Task<void> Node::watch_metadata_space() {
 
 // Tells the chunk writers which nodes are slow, or short of space or drives.
 Task<void> Node::watch_room() {
-  for (const NodeRecord& node : parts_->registry->nodes())
-    parts_->chunks->pool_health().await_report(node.node);
+  parts_->chunks->pool_health().expect_reports();
   while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = parts_->registry->nodes();
     bool is_voter_near_full = false;
@@ -276,14 +275,14 @@ Task<void> Node::watch_room() {
       const NodeId id = node.node;
       const auto status = co_await ping(id, env_.clock.now() + kRoomTimeout);
       // Writes find out that a node is down, and what it reports when it returns may differ.
-      if (!status) parts_->chunks->pool_health().await_report(id);
+      if (!status) parts_->chunks->pool_health().set_drives(id, {});
       if (!status) continue;
       note_drives(parts_->chunks->pool_health(), id, *status, config());
       if (id != config().node_id && status->is_metadata_near_full) is_voter_near_full = true;
       tell_loops(node);
     }
     parts_->metadata_space.set_other_voters(is_voter_near_full);
-    (void)co_await parts_->stopping.sleep_for(kRoomInterval);
+    (void)co_await parts_->stopping.sleep_for(nodes.empty() ? kRoomInterval / 10 : kRoomInterval);
   }
 }
 

@@ -105,12 +105,15 @@ TEST_F(DegradedWrite, a_full_node_counts_as_down_only_while_it_has_a_failed_driv
 TEST_F(DegradedWrite, a_full_node_counts_as_down_only_by_its_report) {
   make(3, {2, 1}, DegradedWrites::protect);
   faults(1).is_full = true;
-  service_->health().await_report(target_.candidates[1]);
-  EXPECT_FALSE(service_->health().awaits_report_of_full_node());
+  PoolHealth& health = service_->pool_health();
+  health.expect_reports();
+  const Instant started_at = cluster_->clock().now();
+  EXPECT_FALSE(health.lacked_report_of_full_node({}, started_at));
   EXPECT_EQ(write().error().code, ErrorCode::NoSpace);
-  EXPECT_TRUE(service_->health().awaits_report_of_full_node());
-  service_->health().set_drives(target_.candidates[1], {.space = ring::Space::none});
-  EXPECT_FALSE(service_->health().awaits_report_of_full_node());
+  cluster_->advance(1ms);
+  health.set_drives(target_.candidates[1], {{Pool{}, {.space = ring::Space::none}}});
+  EXPECT_TRUE(health.lacked_report_of_full_node({}, started_at));
+  EXPECT_FALSE(health.lacked_report_of_full_node({}, cluster_->clock().now()));
 }
 
 TEST_F(DegradedWrite, a_substitute_is_preferred_to_a_narrower_scheme) {

@@ -56,24 +56,19 @@ void NodeHealth::rejected(NodeId node, const Error& error) {
 
 void NodeHealth::set_drives(NodeId node, Drives drives) {
   const std::lock_guard lock(mutex_);
-  unreported_.erase(node);
   drives_[node] = drives;
   if (drives == Drives{}) drives_.erase(node);
   std::erase_if(full_until_, [now = clock_.now()](const auto& full) { return full.second <= now; });
   has_drive_news_ = !drives_.empty() || !full_until_.empty();
 }
 
-void NodeHealth::await_report(NodeId node) {
-  set_drives(node, {});
+std::vector<NodeId> NodeHealth::rejecting_nodes() const {
   const std::lock_guard lock(mutex_);
-  unreported_.insert(node);
-}
-
-bool NodeHealth::awaits_report_of_full_node() const {
-  const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(full_until_, [this](const auto& full) {
-    return clock_.now() < full.second && unreported_.contains(full.first);
-  });
+  std::vector<NodeId> nodes;
+  for (const auto& [node, until] : full_until_) {
+    if (clock_.now() < until) nodes.push_back(node);
+  }
+  return nodes;
 }
 
 ring::Space NodeHealth::space_of(NodeId node) const {
@@ -141,28 +136,37 @@ void NodeHealth::note(Failures& failures, Place place) {
 NodeHealth& PoolHealth::of(Pool pool) {
   if (pool.is_default()) return default_;
   const std::lock_guard lock(mutex_);
-  const auto [entry, is_new] = others_.try_emplace(pool, clock_, backoff_min_, backoff_max_);
-  if (is_new) {
-    for (const NodeId node : unreported_) entry->second.await_report(node);
-  }
-  return entry->second;
+  return others_.try_emplace(pool, clock_, backoff_min_, backoff_max_).first->second;
 }
 
 void PoolHealth::set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives) {
+  const bool has_reported = !drives.empty();
   drives.try_emplace(Pool{});
   {
     const std::lock_guard lock(mutex_);
-    unreported_.erase(node);
     for (const auto& [pool, health] : others_) drives.try_emplace(pool);
   }
   for (const auto& [pool, reported] : drives) of(pool).set_drives(node, reported);
+  const std::lock_guard lock(mutex_);
+  if (has_reported) {
+    reported_since_.try_emplace(node, clock_.now());
+  } else {
+    reported_since_.erase(node);
+  }
 }
 
-void PoolHealth::await_report(NodeId node) {
+void PoolHealth::expect_reports() {
   const std::lock_guard lock(mutex_);
-  unreported_.insert(node);
-  default_.await_report(node);
-  for (auto& [pool, health] : others_) health.await_report(node);
+  expects_reports_ = true;
+}
+
+bool PoolHealth::lacked_report_of_full_node(Pool pool, Instant time) {
+  const std::vector<NodeId> full = of(pool).rejecting_nodes();
+  const std::lock_guard lock(mutex_);
+  return expects_reports_ && std::ranges::any_of(full, [&](NodeId node) {
+           const auto reported = reported_since_.find(node);
+           return reported == reported_since_.end() || reported->second > time;
+         });
 }
 
 }  // namespace predastore::chunk

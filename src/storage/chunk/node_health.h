@@ -5,9 +5,9 @@
 #include <limits>
 #include <map>
 #include <mutex>
-#include <set>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "base/result.h"
 #include "env/clock.h"
@@ -55,9 +55,7 @@ class NodeHealth {
   std::uint32_t working_drives(NodeId node) const;
   // Such a node counts as down for writes when it is full (rule 38).
   bool has_failed_drive(NodeId node) const { return working_drives(node) != kAllDrives; }
-  void await_report(NodeId node);  // until set_drives()
-  // A node has rejected a shard for lack of space, and its report may show a failed drive.
-  bool awaits_report_of_full_node() const;
+  std::vector<NodeId> rejecting_nodes() const;  // which have just refused a shard as full
   bool is_slow(NodeId node) const;
   bool may_sleep(NodeId node) const;
   // No node has failed, lost a drive, slowed down or run short of space, and no drive is idle.
@@ -94,7 +92,6 @@ class NodeHealth {
   mutable std::mutex mutex_;  // guards the members below, and writes to the flags above
   Failures read_;
   Failures write_;
-  std::set<NodeId> unreported_;
   std::map<NodeId, Drives> drives_;  // without those that have the defaults
   std::map<NodeId, Instant> full_until_;
   std::unordered_map<NodeId, std::uint64_t> room_for_moves_;  // looked up, never walked
@@ -111,9 +108,11 @@ class PoolHealth {
         default_(clock, backoff_min, backoff_max) {}
 
   NodeHealth& of(Pool pool);  // lives as long as this
-  // Pools that are not listed get the defaults.
+  // Pools that are not listed get the defaults. None: the node has not responded.
   void set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives);
-  void await_report(NodeId node);  // in all pools, and forgets the last one
+  void expect_reports();
+  // Whether a full node had not reported at that time, so that it may have had a failed drive.
+  bool lacked_report_of_full_node(Pool pool, Instant time);
 
  private:
   Clock& clock_;
@@ -122,7 +121,8 @@ class PoolHealth {
   NodeHealth default_;
   std::mutex mutex_;
   std::map<Pool, NodeHealth> others_;
-  std::set<NodeId> unreported_;
+  bool expects_reports_ = false;
+  std::map<NodeId, Instant> reported_since_;
 };
 
 }  // namespace predastore::chunk

@@ -95,11 +95,12 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
   const bool is_queued_by_apply = context.feature_level >= feature::kConversion;
   const bool has_pools = context.rings != nullptr;
   const Pool pool = context.ring.pool;
+  const Instant started_at = env_.clock.now();
   Upload upload{*this, bucket, std::move(key), part_number, std::move(context), body, encryption};
   Result<Uploaded> uploaded = co_await upload.run();
   const bool lacks_space = !uploaded && uploaded.error().code == ErrorCode::NoSpace &&
                            reason_of(uploaded) == Reason::none;
-  if (lacks_space && chunks_.health(pool).awaits_report_of_full_node())
+  if (lacks_space && chunks_.pool_health().lacked_report_of_full_node(pool, started_at))
     co_return make_error(ErrorCode::Unavailable, "a full node has not reported its drives yet");
   if (lacks_space && has_pools)
     co_return make_error(Reason::pool_full, pool.name() + ": " + uploaded.error().detail);
