@@ -18,6 +18,10 @@ def codes(status):
     return {problem["code"] for problem in status.get("problems", [])}
 
 
+def is_complete(status):
+    return status.get("complete")
+
+
 class DiskTest(unittest.TestCase):
     def setUp(self):
         self.site = Installation(seed=0, new_disk=functools.partial(disks.Disk, is_ext4=True))
@@ -69,8 +73,9 @@ class ThreeMachines(DiskTest):
         self.assertIn("uploads would stop", removal.stderr)
         removal = site.administer(damaged, "drive", "rm", f"{point}/", check=False)
         self.assertIn("cannot remove", removal.stderr)
-        site.add_objects(count=10, size=harness.MIB)  # more than the damaged node can take
-        self.assertIn("drive_full", codes(site.wait_until(lambda status: status.get("complete"))))
+        while "drive_full" not in codes(site.wait_until(is_complete, is_noted=False)):
+            site.add_objects(count=2, size=harness.MIB)
+        site.add_objects(count=4, size=harness.MIB)
         site.machines[1].stop()
         site.machines[1].start()  # It does not know yet why the damaged node is full.
         site.write()

@@ -116,6 +116,16 @@ TEST_F(DegradedWrite, a_full_node_counts_as_down_only_by_its_report) {
   EXPECT_FALSE(health.lacked_report_of_full_node({}, cluster_->clock().now()));
 }
 
+TEST_F(DegradedWrite, a_restart_beside_a_node_that_a_rebuild_has_filled_invites_a_retry) {
+  make(3, {2, 1}, DegradedWrites::protect);
+  faults(1).is_full = true;
+  faults(2).is_down = true;
+  for (const ring::Space space : {ring::Space::low, ring::Space::none}) {
+    service_->health().set_drives(target_.candidates[1], {.space = space, .working = 1});
+    for (int i = 0; i < 3; ++i) EXPECT_EQ(write().error().code, ErrorCode::Unavailable) << i;
+  }
+}
+
 TEST_F(DegradedWrite, a_substitute_is_preferred_to_a_narrower_scheme) {
   make(4, {2, 1}, DegradedWrites::protect);
   faults(2).dies_after = 3;

@@ -106,7 +106,10 @@ Error WriteAttempt::too_few_shards() const {
   const Error* full = find_error(is_no_space);
   const auto others_lost = static_cast<std::size_t>(std::ranges::count_if(
       roles, [](const auto& role) { return role->error && !is_no_space(*role->error); }));
-  const bool is_full = full != nullptr && roles.size() - others_lost >= rs().data_shards;
+  // If the full nodes count as down, the return of another node is enough.
+  const bool is_outage = others_lost > 0 && !plan.is_by_drive() && find_full_node() == nullptr;
+  const bool is_full =
+      full != nullptr && !is_outage && roles.size() - others_lost >= rs().data_shards;
   if (is_full && reason_of(*full) == Reason::compaction_pending) return *full;
   const Error* reason = is_full ? full : find_error([](const Error&) { return true; });
   std::string text = "too few nodes or drives can store the data";
