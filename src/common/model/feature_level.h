@@ -33,9 +33,12 @@ enum class FeatureLevel : std::uint32_t {
   twenty_first = 21,
   twenty_second = 22,
   twenty_third = 23,
+  twenty_fourth = 24,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_third;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_fourth;  // the highest known
+// That of the previous release. Below it, a node only takes part in the upgrade.
+inline constexpr FeatureLevel kLowestServedLevel = FeatureLevel::twenty_third;
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
