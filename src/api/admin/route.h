@@ -79,8 +79,9 @@ struct RouteOptions {
   std::size_t body_bytes_max = 16 * 1024;
   bool is_strict = true;  // see JsonOptions
   Sessions sessions = Sessions::first_account;
-  bool is_read_only = false;  // changes nothing, so it is not logged and waits for no leader
-  bool is_shared = false;     // a GET that sessions poll; see ResponseCache
+  bool is_read_only = false;    // changes nothing, so it is not logged and waits for no leader
+  bool is_shared = false;       // a GET that sessions poll; see ResponseCache
+  bool is_for_upgrade = false;  // also served below kLowestServedLevel
 };
 // For released routes that ignore unknown and mistyped fields. New routes are strict.
 inline constexpr RouteOptions kLenient{.body_bytes_max = 64 * 1024, .is_strict = false};

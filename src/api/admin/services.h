@@ -23,6 +23,7 @@ class Collector;
 }  // namespace predastore::activity
 
 namespace predastore::cluster {
+class LevelGate;
 class ShardLocator;
 }  // namespace predastore::cluster
 
@@ -49,6 +50,7 @@ struct Services {
   kms::KeyService& key_service;
   const std::vector<Route>& routes;  // the first matching row applies
   std::span<const HealthCheck> health_checks;
+  const cluster::LevelGate& level_gate;
   std::function<LocalNumbers()> local_numbers = [] { return LocalNumbers{}; };
   std::string node_name{};
   std::string region{};

@@ -98,6 +98,7 @@ inline constexpr std::string_view kTargetName = "target/";                  // b
 inline constexpr std::string_view kNodeBuildName = "upgrade/node/";         // by node
 inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
 inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";
+inline constexpr std::string_view kUpgradeExcusedName = "upgrade/excused";
 inline constexpr std::string_view kReconcileRequestName = "upkeep/reconcile";
 inline constexpr std::string_view kSweepRequestName = "upkeep/sweep/";  // by node
 inline constexpr std::string_view kPassPositionName = "pass/";          // by pass

@@ -87,26 +87,44 @@ Task<void> Node::run() {
   parts.serving.spawn(parts.server.run());
   // Clone detection needs the peers, which may have left their configured addresses.
   co_await parts.addresses->locate(env_.clock.now() + 1s);
-  parts.tasks.start(parts.groups);
-  parts.tasks.start(*parts.identity, options_.presence.has_value());
+  parts.tasks.start_now(parts.groups);
+  parts.tasks.start_now(*parts.identity, options_.presence.has_value());
   co_await parts.identity->wait_until_clear();
   serving_since_ = env_.clock.now();
   parts.server.serve_all();
   parts.serving.spawn(parts.replica->run());
   parts.duties.spawn(parts.meta->run());
+  start_upgrade_tasks();
   start_tasks();
+  parts.duties.spawn(enter_service());
   is_running_ = true;
   parts.running.notify_all();
   (void)co_await parts.serving.join();
   (void)co_await parts.duties.join();
 }
 
+// These run at any feature level, beside nodes of any release.
+void Node::start_upgrade_tasks() {
+  Parts& parts = *parts_;
+  parts.tasks.start_now(parts.clocks);
+  parts.duties.spawn(find_leader());
+  parts.tasks.start_now(*parts.address_flush);
+  parts.tasks.start_now(*parts.address_exchange, options_.prober != nullptr);
+  parts.tasks.start_now(*parts.members_writer, !parts.members_file->path().empty());
+  parts.tasks.start_now(*parts.registry);
+  parts.tasks.start_now(*parts.upgrades);
+  parts.duties.spawn(watch_room());
+  parts.duties.spawn(watch_metadata_space());
+  if (options_.on_data_disk_failed && !is_read_only()) parts.duties.spawn(watch_data_disk());
+  if (options_.copies) parts.duties.spawn(follow_drives());
+}
+
+// These are held until enter_service().
 void Node::start_tasks() {
   Parts& parts = *parts_;
   parts.tasks.start(*parts.heal_peers);
   parts.tasks.start(*parts.saver);
   parts.tasks.start(*parts.drive_manager, config().is_saved_on_drives);
-  parts.tasks.start(parts.clocks);
   parts.tasks.start(*parts.repairer, options_.run_repair);
   parts.tasks.start(*parts.care, options_.run_repair);
   parts.tasks.start(*parts.balance, options_.run_repair);
@@ -121,21 +139,28 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.votes);
   parts.tasks.start(*parts.key_usage, !is_read_only());
   parts.tasks.start(*parts.automatic_growth);
-  parts.duties.spawn(find_leader());
-  parts.tasks.start(*parts.address_flush);
-  parts.tasks.start(*parts.address_exchange, options_.prober != nullptr);
-  parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
-  parts.tasks.start(*parts.registry);
-  parts.tasks.start(*parts.upgrades, !is_read_only());
   parts.attached->start(parts.tasks, is_read_only());
+}
+
+Task<void> Node::enter_service() {
+  Parts& parts = *parts_;
+  const auto look_again = [&parts] { parts.upgrades->wake(); };
+  if (!co_await parts.level_gate->open(&parts.stopping, look_again)) co_return;
+  parts.tasks.release();
   parts.duties.spawn(store_root_key());
-  parts.duties.spawn(watch_room());
-  parts.duties.spawn(watch_metadata_space());
-  if (options_.on_data_disk_failed && !is_read_only()) {
-    parts.duties.spawn(watch_data_disk());
+  if (options_.on_data_disk_failed && !is_read_only())
     parts.duties.spawn(forget_faults_of_replaced_disks());
-  }
-  if (options_.copies) parts.duties.spawn(follow_drives());
+  in_service_since_ = env_.clock.now();
+  parts.running.notify_all();
+}
+
+// The simulator models a node of an old release by a low `known_level`.
+FeatureLevel Node::lowest_served_level() const {
+  return std::min(options_.known_level, kLowestServedLevel);
+}
+
+Task<void> Node::wait_until_in_service() {
+  while (!in_service_since_) co_await parts_->running.wait();
 }
 
 Task<void> Node::wait_until_running() {
@@ -150,7 +175,7 @@ void Node::drain() {
 }
 
 Task<Result<void>> Node::complete_journal(Instant deadline) {
-  if (is_read_only()) co_return Result<void>{};
+  if (is_read_only() || !in_service_since_) co_return Result<void>{};
   co_return co_await features().journal->departure().complete(others(), deadline);
 }
 
@@ -219,9 +244,9 @@ Task<Result<void>> Node::wait_until_ready(Instant deadline) {
     const Instant now = env_.clock.now();
     const Instant attempt_deadline = std::min(deadline, now + kAttemptTimeout);
     const auto state = co_await parts_->meta->cluster_state(attempt_deadline);
-    if (state) co_return Result<void>{};
+    if (state && in_service_since_) co_return Result<void>{};
     if (env_.clock.now() + kRetryAfter >= deadline || parts_->stopping.is_stopping())
-      co_return state.error();
+      co_return state ? meta::upgrade_pending_error() : state.error();
     (void)co_await parts_->stopping.sleep_for(kRetryAfter);
   }
 }
@@ -256,6 +281,7 @@ Task<Result<void>> Node::open_metadata() {
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
   meta_options.read_only_reason = config().read_only_reason;
+  meta_options.lowest_served_level = lowest_served_level();
   meta_options.voters = [this] { return registry().voters(); };
   meta_options.others = [this,
                          contacts = cluster::MetadataContacts{meta_options.voters}]() mutable {
@@ -338,7 +364,8 @@ Task<Result<void>> Node::open_services() {
   parts_->adopter = std::make_unique<repair::Adopter>(env_, adopt, *parts_->meta,
                                                       parts_->care->own_shards(), *parts_->shards);
   parts_->care->may_sweep = [this] {
-    return parts_->adopter->is_done() && env_.clock.now() >= serving_since_ + kFirstSweepDelay;
+    return parts_->adopter->is_done() && in_service_since_ &&
+           env_.clock.now() >= *in_service_since_ + kFirstSweepDelay;
   };
   for (const ShardKey& key : parts_->early_damage) parts_->repairer->report_damage(key);
   parts_->early_damage.clear();
@@ -421,6 +448,7 @@ RsConfig Node::rs() const { return parts_->automatic_growth->rs(); }
 meta::MetaService& Node::meta() { return *parts_->meta; }
 const cluster::Registry& Node::registry() const { return *parts_->registry; }
 const cluster::Upgrades& Node::upgrades() const { return *parts_->upgrades; }
+const cluster::LevelGate& Node::level_gate() const { return *parts_->level_gate; }
 object::ObjectStore& Node::objects() { return *parts_->metered; }
 access::AccessKeys& Node::keys() { return *parts_->keys; }
 access::AccessCache& Node::access() { return *parts_->access_cache; }

@@ -46,6 +46,7 @@ struct Services;
 
 namespace predastore::cluster {
 class ClusterView;
+class LevelGate;
 class MemberReplica;
 class Membership;
 class Registry;
@@ -140,6 +141,8 @@ class Node {
   Task<void> run();  // until stop(), which also stops the transport
   // Until run() knows that no other process has the identity of this node, and takes part in all.
   Task<void> wait_until_running();
+  // Until the cluster is known to have a level that this release serves, and the tasks have begun.
+  Task<void> wait_until_in_service();
   // What waits for a leader of the metadata gets an error from now on: clients that are to be
   // answered before the end.
   void give_up();
@@ -153,6 +156,7 @@ class Node {
   meta::MetaService& meta();
   const cluster::Registry& registry() const;
   const cluster::Upgrades& upgrades() const;
+  const cluster::LevelGate& level_gate() const;
   object::ObjectStore& objects();
   access::AccessKeys& keys();
   access::AccessCache& access();   // of the home loop
@@ -167,7 +171,8 @@ class Node {
   cluster::ClusterView& view();
   activity::Collector& collector();
   access::KeyUsage& key_usage();
-  TaskList& tasks();  // stop() stops them and waits for them
+  // They begin when the node is in service. stop() stops them and waits for them.
+  TaskList& tasks();
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();
   const features::Shared& features() const;
@@ -188,7 +193,7 @@ class Node {
   Task<Result<cluster::NodeStatus>> ping(NodeId node, Instant deadline);
   // How far the clocks of the other nodes are ahead of this one's, of those that answered in time.
   Task<std::vector<Duration>> clock_offsets(Instant deadline);
-  // A leader is known, and the metadata of the cluster can be read through it.
+  // The node is in service, and can read the metadata of the cluster through a leader.
   Task<Result<void>> wait_until_ready(Instant deadline);
 
  private:
@@ -208,7 +213,10 @@ class Node {
   void open_control_plane();
   void attach_features();
   void open_view();
+  void start_upgrade_tasks();
   void start_tasks();
+  Task<void> enter_service();
+  FeatureLevel lowest_served_level() const;
   Task<Result<void>> open_services();
   Task<Result<void>> open_replica();
   bool is_read_only() const { return !config().read_only_reason.empty(); }
@@ -238,6 +246,7 @@ class Node {
   NodeOptions options_;
   std::unique_ptr<Parts> parts_;
   Instant serving_since_{};
+  std::optional<Instant> in_service_since_;
   bool is_running_ = false;  // all of it
   bool is_starting_ = false;
   bool is_catching_up_ = true;

@@ -209,8 +209,14 @@ void Node::open_control_plane() {
   const cluster::UpgradeOptions upgrade{.interval = options_.upgrade_interval,
                                         .wait = options_.upgrade_wait,
                                         .write_epoch_interval = options_.write_epoch_interval,
-                                        .account_id = config().s3_account_id};
-  parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
+                                        .account_id = config().s3_account_id,
+                                        .lowest_served_level = lowest_served_level(),
+                                        .is_read_only = is_read_only()};
+  parts.upgrades =
+      std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers, replica());
+  parts.level_gate =
+      std::make_unique<cluster::LevelGate>(env_, lowest_served_level(), state(), meta());
+  parts.tasks.hold();
 
   const cluster::AutomaticGrowth::Options growth{
       config().rs, config().is_rs_automatic, config().near_full_percent / 100.0,
@@ -247,6 +253,7 @@ admin::Services Node::admin_services() {
           .key_service = key_service(),
           .routes = parts_->attached->route_table(),
           .health_checks = parts_->attached->health_checks(),
+          .level_gate = *parts_->level_gate,
           .node_name = config().node_name,
           .region = config().region,
           .bucket_rs = [this] { return rs(); },
@@ -301,6 +308,7 @@ void Node::attach_handlers() {
       PREDA_CHECK(parts_->groups.admit(peer, type));
     }
     parts_->callers.insert(peer);
+    PREDA_CHECK(parts_->level_gate->admit(type));
     if (type == rpc::MessageType::read_index) {
       PREDA_CHECK(members().gate().check());
     }

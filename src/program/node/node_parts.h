@@ -27,6 +27,7 @@
 #include "cluster/members/promotions.h"
 #include "cluster/members/registry.h"
 #include "cluster/members/votes.h"
+#include "cluster/upgrades/level_gate.h"
 #include "cluster/upgrades/upgrades.h"
 #include "drives/drive_manager.h"
 #include "drives/drive_router.h"
@@ -65,7 +66,8 @@ struct Node::Parts {
         open_client(env, transport),
         peers(env, client,
               {node.config().node_id, [&node] { return node.status(); },
-               [&node] { return node.is_leader(); }}),
+               [&node] { return node.is_leader(); }, node.options_.known_level,
+               [this] { return level_gate->is_probably_below(); }}),
         clocks(
             env, node.config().node_id, client,
             [this, &node] {
@@ -136,6 +138,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::Registry> registry;
   std::unique_ptr<cluster::AddressExchange> address_exchange;
   std::unique_ptr<cluster::Identity> identity;
+  std::unique_ptr<cluster::LevelGate> level_gate;
   std::unique_ptr<cluster::Upgrades> upgrades;
   std::unique_ptr<cluster::AddressFlush> address_flush;
   std::unique_ptr<cluster::MembersFileWriter> members_writer;

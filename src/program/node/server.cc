@@ -26,6 +26,7 @@
 #include "cluster/identity/certificate_files.h"
 #include "cluster/identity/node_certificate.h"
 #include "cluster/members/registry.h"
+#include "cluster/upgrades/level_gate.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "console/backend.h"
@@ -59,6 +60,7 @@
 #include "node/startup/minio_setup.h"
 #include "node/startup/provisioning.h"
 #include "node/startup/read_only_storage.h"
+#include "node/startup/served_level.h"
 #include "node/startup/side_server.h"
 #include "node/startup_progress.h"
 #include "telemetry/log.h"
@@ -219,8 +221,10 @@ class Process final : public Platform {
     const ListenAddress admin_at = co_await find_listen_address(env_, config_.admin_address);
     co_await wait_for_port(env_, admin_at, PortKind::Tcp);
     PREDA_CO_CHECK(listen_admin(admin_at));
-    ready_timer_ = env_.clock.call_at(env_.clock.now() + kReadyWithin, [] {
-      tell_service_manager("READY=1\nSTATUS=waiting for a metadata quorum");
+    ready_timer_ = env_.clock.call_at(env_.clock.now() + kReadyWithin, [this] {
+      tell_service_manager(node_->level_gate().is_below()
+                               ? "READY=1\nSTATUS=waiting for the upgrade of the cluster"
+                               : "READY=1\nSTATUS=waiting for a metadata quorum");
     });
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
@@ -276,6 +280,7 @@ class Process final : public Platform {
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
     }
+    co_await wait_for_served_level(env_, node_.get(), options.tls);
     const bool may_convert = has_minio_volumes(config_);
     if (may_convert) {  // a conversion copies on all loops
       PREDA_CO_CHECK(co_await open_loop_stores(&options));
@@ -400,7 +405,7 @@ class Process final : public Platform {
 
   Result<void> listen_admin(const ListenAddress& at) {
     admission_rules_ = std::make_unique<cluster::AdmissionRules>(env_, node_->meta(), admission_);
-    node_->tasks().start(*admission_rules_);
+    node_->tasks().start_now(*admission_rules_);
     admin::Services services = node_->admin_services();
     services.local_numbers = [this] { return local_numbers(); };
     services.survey.certificates = [this] { return certificate_state(); };

@@ -14,7 +14,8 @@ std::vector<NodeId> member_ids(const std::vector<NodeRecord>& nodes) {
 
 Task<Result<NodeStatus>> Peers::ping(NodeId node, Instant deadline) {
   if (node == self_.id) co_return self_.status();
-  BufferChain body;
+  // The body is one byte with the sender's level. Releases up to 0.7.0 send none, and ignore it.
+  BufferChain body{Buffer::take(std::string(1, static_cast<char>(self_.known_level)))};
   PREDA_CO_TRY(const Buffer response,
                co_await client_.call(node, rpc::MessageType::ping, std::move(body), deadline));
   co_return decode_node_status(response);
@@ -34,6 +35,14 @@ Task<void> Peers::collect(NodeId node, Instant deadline, NodeStatuses* statuses)
 }
 
 Task<void> Peers::answer(rpc::Call call) const {
+  const std::string_view level = call.body().text();
+  const bool is_earlier = level.empty() || level.front() < static_cast<char>(self_.known_level);
+  if (is_earlier && self_.awaits_upgrade && self_.awaits_upgrade()) {
+    Error waiting =
+        make_error(ErrorCode::Unavailable, "it runs a newer release, and waits until all nodes do");
+    co_await call.answer(std::move(waiting));
+    co_return;
+  }
   BufferChain body{Buffer::take(encode_node_status(self_.status()))};
   co_await call.answer(std::move(body));
 }

@@ -24,6 +24,9 @@ class Peers {
     NodeId id;
     std::function<NodeStatus()> status;
     std::function<bool()> is_leader;
+    FeatureLevel known_level = kBuildFeatureLevel;
+    // True makes nodes of earlier releases count this one as down. May be empty.
+    std::function<bool()> awaits_upgrade{};
   };
   Peers(Environment env, rpc::Client& client, Self own)
       : env_(env), client_(client), self_(std::move(own)) {}

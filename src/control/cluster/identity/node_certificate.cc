@@ -32,9 +32,9 @@ Task<Result<crypto::CertificatePair>> NodeCertificate::load(std::string ca_pem) 
 void NodeCertificate::start(TaskList& tasks, CertificateFiles::Use install) {
   install_ = std::move(install);
   files_.on_change([this](const auto& issued) { return replace_issued(issued); });
-  tasks.start(files_);
-  tasks.start(ca_renewal_);
-  tasks.start(*this);
+  tasks.start_now(files_);
+  tasks.start_now(ca_renewal_);
+  tasks.start_now(*this);
 }
 
 void NodeCertificate::stop() {

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "cluster/upgrades/upgrade_obstacles.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration kLookTimeout = 10s;
 constexpr Duration kAskTimeout = 1500ms;
+constexpr Duration kTransferTimeout = 2s;
 
 std::uint32_t number_of(FeatureLevel level) { return static_cast<std::uint32_t>(level); }
 
@@ -25,12 +27,14 @@ meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state) {
   return facts;
 }
 
-Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers)
+Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers,
+                   raft::Replica& replica)
     : PeriodicTask(env.clock, {.name = "upgrade", .interval = options.interval}),
       env_(env),
       options_(std::move(options)),
       meta_(meta),
-      peers_(peers) {}
+      peers_(peers),
+      replica_(replica) {}
 
 Task<Result<void>> Upgrades::run_once() {
   const Instant deadline = env_.clock.now() + kLookTimeout;
@@ -38,7 +42,10 @@ Task<Result<void>> Upgrades::run_once() {
   PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline));
   if (is_stopping()) co_return Result<void>{};
   Result<void> led;
-  if (peers_.self().is_leader()) led = co_await lead(state, &record, deadline);
+  if (state.feature_level < options_.lowest_served_level)
+    led = co_await leave_unserved_level(state, &record, deadline);
+  else if (peers_.self().is_leader() && !options_.is_read_only)
+    led = co_await lead(state, &record, deadline);
   if (!led && !is_stopping())
     telemetry::log_warn("failed to check or raise the feature level",
                         {{"error", led.error().to_string()}});
@@ -50,8 +57,13 @@ Task<Result<void>> Upgrades::run_once() {
 // node that has gone back to an earlier build since is known to have.
 Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord* record,
                                   Instant deadline) {
-  const meta::UpgradeFacts facts = upgrade_facts(state);
-  PREDA_CO_CHECK(co_await ask_nodes(facts.nodes, record, deadline));
+  meta::UpgradeFacts facts = upgrade_facts(state);
+  const NodeStatuses statuses =
+      co_await peers_.ping_all(facts.nodes, env_.clock.now() + kAskTimeout);
+  PREDA_CO_CHECK(co_await record_builds(statuses, record, deadline));
+  std::erase_if(facts.nodes, [&](NodeId node) {
+    return record->is_excused(node, facts.level) && !statuses.contains(node);
+  });
   const meta::UpgradePlan plan = meta::plan_upgrade(*record, facts, options_.epochs_to_wait());
   std::optional<meta::UpgradeRecord::Ready> ready;
   if (plan.next > facts.level) {
@@ -63,18 +75,57 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
     PREDA_CO_CHECK(co_await meta::set_ready(&meta_, ready, deadline));
   }
   if (!plan.is_due) co_return Result<void>{};
-  PREDA_CO_CHECK(
-      co_await meta_.raise_feature_level(facts.level, plan.next, deadline, options_.account_id));
+  co_return co_await raise(facts.level, plan.next, deadline);
+}
+
+// Runs on every node, so that each log says what the cluster waits for. `record` is the caller's.
+Task<Result<void>> Upgrades::leave_unserved_level(meta::ClusterState state,
+                                                  meta::UpgradeRecord* record, Instant deadline) {
+  const NodeStatuses statuses =
+      co_await peers_.ping_all(member_ids(state.nodes), env_.clock.now() + kAskTimeout);
+  if (is_stopping()) co_return Result<void>{};
+  // An operator may have set a hold during the pings.
+  PREDA_CO_TRY(*record, co_await meta::load_upgrade(&meta_, deadline));
+  UpgradeObstacles obstacles = find_obstacles(state, *record, statuses);
+  if (options_.is_read_only) obstacles = {};
+  if (!obstacles.is_empty()) {
+    const std::string text = describe(obstacles, state.feature_level).text;
+    if (std::exchange(logged_obstacles_, text) != text)
+      telemetry::log_warn("waiting for the upgrade of the cluster", {{"reason", text}});
+  }
+  if (!peers_.self().is_leader()) co_return Result<void>{};
+  if (!obstacles.is_empty()) {
+    co_await hand_over_to_earlier_release(statuses);
+    co_return Result<void>{};
+  }
+  PREDA_CO_CHECK(co_await record_builds(statuses, record, deadline));
+  co_return co_await raise(state.feature_level, kBuildFeatureLevel, deadline);
+}
+
+// Under a leader of their own release, the old nodes keep serving clients.
+Task<void> Upgrades::hand_over_to_earlier_release(NodeStatuses statuses) {
+  for (const auto& [node, status] : statuses) {
+    const raft::ReplicaStatus& replica = status.replica;
+    if (status.feature_level >= kBuildFeatureLevel || !replica.is_voter ||
+        !replica.failure.empty() || !replica.state_damage.empty())
+      continue;
+    if (!co_await replica_.transfer_leadership(node, env_.clock.now() + kTransferTimeout)) continue;
+    telemetry::log_info("left the leadership to a node of an earlier release",
+                        {{"node", telemetry::node_name(node)}});
+    co_return;
+  }
+}
+
+Task<Result<void>> Upgrades::raise(FeatureLevel from, FeatureLevel to, Instant deadline) {
+  PREDA_CO_CHECK(co_await meta_.raise_feature_level(from, to, deadline, options_.account_id));
   telemetry::log_info("raised the feature level of the cluster",
-                      {{"from", number_of(facts.level)}, {"to", number_of(plan.next)}});
+                      {{"from", number_of(from)}, {"to", number_of(to)}});
   co_return Result<void>{};
 }
 
 // `record` is the caller's, which waits for this.
-Task<Result<void>> Upgrades::ask_nodes(std::vector<NodeId> nodes, meta::UpgradeRecord* record,
-                                       Instant deadline) {
-  const NodeStatuses statuses =
-      co_await peers_.ping_all(std::move(nodes), env_.clock.now() + kAskTimeout);
+Task<Result<void>> Upgrades::record_builds(NodeStatuses statuses, meta::UpgradeRecord* record,
+                                           Instant deadline) {
   for (const auto& [node, status] : statuses) {
     const meta::NodeBuild build{status.version, status.feature_level};
     const auto known = record->nodes.find(node);

@@ -10,6 +10,7 @@
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "meta/service/upgrade.h"
+#include "raft/replica.h"
 #include "rpc/rpc.h"
 
 namespace predastore::cluster {
@@ -18,7 +19,9 @@ struct UpgradeOptions {
   Duration interval = 5s;  // between looks
   Duration wait = 24h;     // see meta::plan_upgrade()
   Duration write_epoch_interval = 60s;
-  std::string account_id{};  // of the first account, which feature::kAccessControl creates
+  std::string account_id{};  // of the first account, if the cluster has no access records yet
+  FeatureLevel lowest_served_level = kLowestServedLevel;
+  bool is_read_only = false;  // raises only a level that is not served, and only in memory
 
   std::uint64_t epochs_to_wait() const {
     return static_cast<std::uint64_t>(wait / write_epoch_interval);
@@ -30,7 +33,8 @@ struct UpgradeOptions {
 class Upgrades final : public PeriodicTask {
  public:
   // All outlive this.
-  Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers);
+  Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers,
+           raft::Replica& replica);
 
   const UpgradeOptions& options() const { return options_; }
   // Whether a node may have this done. Pings are always answered, and what belongs to the replicas'
@@ -40,14 +44,20 @@ class Upgrades final : public PeriodicTask {
  private:
   Task<Result<void>> run_once() override;
   Task<Result<void>> lead(meta::ClusterState state, meta::UpgradeRecord* record, Instant deadline);
-  Task<Result<void>> ask_nodes(std::vector<NodeId> nodes, meta::UpgradeRecord* record,
-                               Instant deadline);
+  Task<Result<void>> leave_unserved_level(meta::ClusterState state, meta::UpgradeRecord* record,
+                                          Instant deadline);
+  Task<void> hand_over_to_earlier_release(NodeStatuses statuses);
+  Task<Result<void>> record_builds(NodeStatuses statuses, meta::UpgradeRecord* record,
+                                   Instant deadline);
+  Task<Result<void>> raise(FeatureLevel from, FeatureLevel to, Instant deadline);
   void note_refused(const meta::ClusterState& state, const meta::UpgradeRecord& record);
 
   Environment env_;
   UpgradeOptions options_;
   meta::MetaService& meta_;
   Peers& peers_;
+  raft::Replica& replica_;
+  std::string logged_obstacles_;
   std::map<NodeId, std::string> refused_;  // and why
 };
 

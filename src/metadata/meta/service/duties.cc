@@ -146,8 +146,7 @@ Task<void> Duties::record_voters() {
 Task<void> Duties::count_use() {
   bool is_counted = false;
   while (!stop_.is_stopping() && !is_counted) {
-    const bool is_due =
-        is_leader() && state_.is_initialised() && state_.feature_level() >= feature::kBucketUsage;
+    const bool is_due = is_leader() && state_.feature_level() >= kLowestServedLevel;
     const Duration delay = is_due ? kCountPause : kFlushLook;
     (void)co_await stop_.sleep_for(delay);
     if (stop_.is_stopping() || !is_due) continue;

@@ -7,6 +7,7 @@
 
 #include "meta/service/duties.h"
 #include "meta/service/query_client.h"
+#include "meta/service/upgrade.h"
 #include "meta/state/applier.h"
 #include "rpc/respond.h"
 
@@ -43,8 +44,11 @@ class Service final : public ReplicatedMetaService {
 
   // An older replica stops at a command that it does not know, so none may enter the log.
   Task<Result<pb::Answer>> execute(pb::Command command, WriteDeadline deadline) override {
+    // A read-only node keeps its changes in memory, and so can raise the level of old data.
+    if (is_below_served_level() && is_upgrade_command(command))
+      return propose(std::move(command), std::move(deadline));
     if (!options_.read_only_reason.empty()) return reject_as_read_only();
-    if (state_.feature_level() < command_info(command).required_level)
+    if (is_below_served_level() || state_.feature_level() < command_info(command).required_level)
       return propose_if_supported(std::move(command), std::move(deadline));
     return propose(std::move(command), std::move(deadline));
   }
@@ -78,6 +82,10 @@ class Service final : public ReplicatedMetaService {
   void attach(rpc::Server& server);
 
  private:
+  // Also true if the local state lags or is empty.
+  bool is_below_served_level() const {
+    return state_.feature_level() < options_.lowest_served_level;
+  }
   // Callers would retry after Conflict or Unavailable.
   Task<Result<pb::Answer>> reject_as_read_only() const {
     co_return make_error(ErrorCode::Io, options_.read_only_reason);
@@ -89,11 +97,15 @@ class Service final : public ReplicatedMetaService {
   }
   // The local state may lag or be empty, so the cluster's level decides.
   Task<Result<pb::Answer>> propose_if_supported(pb::Command command, WriteDeadline deadline) {
+    PREDA_CO_TRY(const bool is_served,
+                 co_await has_reached(options_.lowest_served_level, deadline.at));
+    if (!is_served) co_return upgrade_pending_error();
     const CommandInfo info = command_info(command);
     PREDA_CO_CHECK(co_await require_level(info.required_level, info.name, deadline.at));
     co_return co_await propose(std::move(command), std::move(deadline));
   }
   Task<std::vector<NodeId>> find_replicas(Instant deadline);
+  Task<ProposeOutcome> submit_forwarded(Buffer proposal, Instant deadline);
   Task<void> serve_propose(rpc::Call call);
   Task<void> serve_query(rpc::Call call);
 
@@ -122,9 +134,19 @@ Task<std::vector<NodeId>> Service::find_replicas(Instant deadline) {
   std::vector<NodeId> voters = options_.voters();
   if (voters.empty() || std::ranges::count(voters, options_.self) > 0)
     co_return std::vector<NodeId>{};
-  const Result<bool> is_supported = co_await has_reached(feature::kReplicaReads, deadline);
-  if (!is_supported || !*is_supported) voters.clear();
+  const Result<bool> is_served = co_await has_reached(kLowestServedLevel, deadline);
+  if (!is_served || !*is_served) voters.clear();
   co_return voters;
+}
+
+bool is_upgrade_proposal(const Buffer& bytes) {
+  pb::Proposal proposal;
+  return proposal.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) &&
+         is_upgrade_command(proposal.command());
+}
+
+Task<ProposeOutcome> refuse_until_upgrade() {
+  co_return ProposeOutcome::refused(upgrade_pending_error());
 }
 
 // A malformed proposal in the log would stop every replica.
@@ -136,6 +158,12 @@ bool is_supported_proposal(ByteSpan bytes) {
          proposal.command().version() == kCommandVersion;
 }
 
+// Nodes of old releases keep proposing while the cluster waits for its upgrade.
+Task<ProposeOutcome> Service::submit_forwarded(Buffer proposal, Instant deadline) {
+  if (is_below_served_level() && !is_upgrade_proposal(proposal)) return refuse_until_upgrade();
+  return packer_.submit(std::move(proposal), deadline);
+}
+
 // The proposer is another node's; what it sent is proposed as it is, never forwarded again.
 Task<void> Service::serve_propose(rpc::Call call) {
   if (!is_supported_proposal(call.body())) {
@@ -144,7 +172,7 @@ Task<void> Service::serve_propose(rpc::Call call) {
     co_return;
   }
   const Instant deadline = std::min(call.deadline(), env_.clock.now() + kServeMax);
-  ProposeOutcome outcome = co_await packer_.submit(call.body(), deadline);
+  ProposeOutcome outcome = co_await submit_forwarded(call.body(), deadline);
   if (outcome.kind == ProposeOutcome::Kind::open) {
     co_await call.answer(std::move(outcome.error));
     co_return;

@@ -38,6 +38,8 @@ struct MetaOptions {
   std::size_t waiting_max = 4096;          // proposals at the leader; more are refused
   std::size_t entry_bytes_max = 1u << 20;  // of commands packed into one entry
   std::string read_only_reason{};          // not empty: every command fails with this text
+  // Below this level, only the commands of the upgrade are proposed. Others are Unavailable.
+  FeatureLevel lowest_served_level = feature::kBase;
 };
 
 // The metadata service of a node that has a replica. Writes are executed exactly once, through

@@ -1,9 +1,13 @@
 #include "meta/service/upgrade.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/parse.h"
+#include "base/text.h"
+#include "meta/commands.pb.h"
 #include "meta/settings.h"
 
 namespace predastore::meta {
@@ -43,9 +47,10 @@ struct TwoFields {
                      std::string{text.substr(std::min(space + 1, text.size()))}};
   }
 };
-constexpr Setting<TwoFields> kNodes{settings::kNodeBuildName};      // LEVEL BUILD
-constexpr Setting<TwoFields> kReady{settings::kUpgradeReadyName};   // LEVEL EPOCH
-constexpr Setting<TwoFields> kWish{settings::kUpgradeRequestName};  // WISH LEVEL
+constexpr Setting<TwoFields> kNodes{settings::kNodeBuildName};         // LEVEL BUILD
+constexpr Setting<TwoFields> kReady{settings::kUpgradeReadyName};      // LEVEL EPOCH
+constexpr Setting<TwoFields> kWish{settings::kUpgradeRequestName};     // WISH LEVEL
+constexpr Setting<TwoFields> kExcused{settings::kUpgradeExcusedName};  // LEVEL NODE NODE ...
 
 // A value that cannot be read is as none: its writer will write it again.
 void read_setting(std::string_view name, std::string_view value, UpgradeRecord& record) {
@@ -64,6 +69,14 @@ void read_setting(std::string_view name, std::string_view value, UpgradeRecord& 
     if (!wish || !level) return;
     record.wish = *wish;
     record.wished_at = *level;
+  } else if (name == kExcused.name) {
+    const auto level = level_from(first);
+    if (!level) return;
+    record.excused_at = *level;
+    for (std::string_view nodes = rest; !nodes.empty();) {
+      if (const auto node = parse_integer<std::uint64_t>(take_until(nodes, ' '), 16))
+        record.excused.insert(NodeId{*node});
+    }
   }
 }
 
@@ -74,6 +87,26 @@ std::optional<UpgradeWish> parse_upgrade_wish(std::string_view text) {
     if (text == name_of(wish)) return wish;
   }
   return std::nullopt;
+}
+
+bool is_upgrade_command(const pb::Command& command) {
+  switch (command.body_case()) {
+    case pb::Command::kInitialise:
+    case pb::Command::kRecover:
+    case pb::Command::kOpenSession:
+    case pb::Command::kKeepAlive:
+    case pb::Command::kPutNode:  // the leader must reach a node whose address has changed
+    case pb::Command::kRaiseFeatureLevel: return true;
+    case pb::Command::kPutSetting: return command.put_setting().name().starts_with(kSettings);
+    default: return false;
+  }
+}
+
+Error upgrade_pending_error() {
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("the cluster is below feature level {}, which this release needs. "
+                                "`predastore status` shows what its upgrade waits for",
+                                level_text(kLowestServedLevel)));
 }
 
 Task<Result<UpgradeRecord>> load_upgrade(SettingsService* meta, Instant deadline) {
@@ -100,8 +133,12 @@ Task<Result<void>> set_ready(SettingsService* meta, std::optional<UpgradeRecord:
                     deadline);
 }
 
-Task<Result<void>> wish_upgrade(MetaService* meta, UpgradeWish wish, Instant deadline) {
+Task<Result<void>> wish_upgrade(MetaService* meta, UpgradeWish wish, Instant deadline,
+                                std::set<NodeId> excused) {
   PREDA_CO_TRY(const ClusterState state, co_await meta->cluster_state(deadline));
+  TwoFields nodes{level_text(state.feature_level), {}};
+  for (const NodeId node : excused) nodes.second += settings::id_of(node) + ' ';
+  PREDA_CO_CHECK(co_await kExcused.put(*meta, nodes, deadline));
   const TwoFields value{std::string{name_of(wish)}, level_text(state.feature_level)};
   co_return co_await kWish.put(*meta, value, deadline);
 }

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,7 +34,19 @@ struct UpgradeRecord {
   std::optional<Ready> ready;
   UpgradeWish wish = UpgradeWish::automatic;
   FeatureLevel wished_at = FeatureLevel::first;  // the cluster's level then
+  // Nodes that the rise from `excused_at` does not wait for while they are absent.
+  std::set<NodeId> excused;
+  FeatureLevel excused_at = FeatureLevel::first;
+
+  bool is_excused(NodeId node, FeatureLevel level) const {
+    return excused_at == level && excused.contains(node);
+  }
 };
+
+// Whether a cluster below kLowestServedLevel accepts the command. Every release can apply these.
+bool is_upgrade_command(const pb::Command& command);
+// Unavailable: the response to all else below that level.
+Error upgrade_pending_error();
 
 Task<Result<UpgradeRecord>> load_upgrade(SettingsService* meta, Instant deadline);
 Task<Result<void>> report_build(SettingsService* meta, NodeId node, NodeBuild build,
@@ -41,8 +54,9 @@ Task<Result<void>> report_build(SettingsService* meta, NodeId node, NodeBuild bu
 // None: not all nodes know a higher level any more.
 Task<Result<void>> set_ready(SettingsService* meta, std::optional<UpgradeRecord::Ready> ready,
                              Instant deadline);
-// `now` holds for the next rise only.
-Task<Result<void>> wish_upgrade(MetaService* meta, UpgradeWish wish, Instant deadline);
+// `now` and `excused` hold for the next rise only. Replaces the earlier wish and its nodes.
+Task<Result<void>> wish_upgrade(MetaService* meta, UpgradeWish wish, Instant deadline,
+                                std::set<NodeId> excused = {});
 
 // A build that some node has and that knows the level; empty: none is known.
 std::string build_with(const UpgradeRecord& record, FeatureLevel level);

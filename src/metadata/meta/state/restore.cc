@@ -36,7 +36,9 @@ Result<std::optional<std::string>> restored_job(std::string_view value) {
 // Of an earlier restore, and how long all nodes have known the next feature level: in write epochs.
 bool is_outdated_setting(std::string_view key) {
   return key.starts_with(keys::setting(kRestoreSettings)) ||
-         key == keys::setting("upgrade/ready") || key == keys::setting(settings::kComparisonName);
+         key == keys::setting(settings::kUpgradeReadyName) ||
+         key == keys::setting(settings::kUpgradeExcusedName) ||
+         key == keys::setting(settings::kComparisonName);
 }
 
 }  // namespace

@@ -310,8 +310,9 @@ Task<Result<void>> provision(Environment env, Node* node,
     PREDA_CO_CHECK(
         co_await provision_with_retries(env, node, ProvisionScope::before_conversion, s3_tls));
     auto conversion = convert_minio_volumes(env, node);
-    PREDA_CO_CHECK(
-        co_await with_liveness(env, node->config().s3_address, s3_tls, std::move(conversion)));
+    const http::Handler handler = answer_liveness(answer_starting);
+    PREDA_CO_CHECK(co_await serve_if_slow(env, node->config().s3_address, s3_tls, handler,
+                                          std::move(conversion)));
   }
   co_return co_await provision_with_retries(env, node, ProvisionScope::all, s3_tls);
 }

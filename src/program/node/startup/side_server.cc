@@ -42,10 +42,14 @@ Task<void> SideServer::stop() {
   server_.reset();
 }
 
-Task<Result<void>> with_liveness(Environment env, std::string address,
-                                 std::optional<http::TlsServerOptions> tls,
+http::Handler answer_liveness(http::Handler next) {
+  return answer_health(only_live, std::move(next));
+}
+
+Task<Result<void>> serve_if_slow(Environment env, std::string address,
+                                 std::optional<http::TlsServerOptions> tls, http::Handler handler,
                                  Task<Result<void>> step) {
-  SideServer probes{env, answer_health(only_live, answer_starting)};
+  SideServer probes{env, std::move(handler)};
   StopSignal done{env.clock};
   TaskGroup starting{env.executor, env.clock};
   starting.spawn(start_if_slow(&done, &probes, std::move(address), std::move(tls)));

@@ -29,10 +29,13 @@ class SideServer {
   TaskGroup tasks_;
 };
 
-// Awaits a step that may take hours. If it is slow, `address` responds to both liveness paths
-// meanwhile, so that Kubernetes does not restart the container, and to everything else with 503.
-Task<Result<void>> with_liveness(Environment env, std::string address,
-                                 std::optional<http::TlsServerOptions> tls,
+// Both liveness paths succeed, so that Kubernetes does not restart the container. Other probes
+// fail.
+http::Handler answer_liveness(http::Handler next);
+
+// Awaits a step that may take hours. If it is slow, `handler` responds at `address` meanwhile.
+Task<Result<void>> serve_if_slow(Environment env, std::string address,
+                                 std::optional<http::TlsServerOptions> tls, http::Handler handler,
                                  Task<Result<void>> step);
 
 }  // namespace predastore::node
