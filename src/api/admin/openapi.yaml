@@ -45,7 +45,6 @@ paths:
       description: "The first account is named `root`."
       x-audience: operators
       x-action: predastore:ListAccounts
-      x-feature-level: 7
       responses:
         "200":
           description: Success
@@ -57,7 +56,6 @@ paths:
       x-audience: operators
       x-action: predastore:CreateAccount
       x-sessions: root
-      x-feature-level: 7
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/CreateAccount" } } }
       responses:
@@ -72,7 +70,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetAccount
       x-sessions: root
-      x-feature-level: 21
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -87,7 +84,6 @@ paths:
       x-audience: operators
       x-action: predastore:RemoveAccount
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       responses:
@@ -117,7 +113,6 @@ paths:
       summary: "Decide an S3 action without running it, and name the deciding statement"
       x-audience: operators
       x-action: predastore:Explain
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -135,7 +130,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListGrantees
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: bucket, in: path, required: true, schema: { type: string } }
@@ -151,7 +145,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListGroups
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       responses:
@@ -166,7 +159,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetGroup
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -181,7 +173,6 @@ paths:
       x-audience: operators
       x-action: predastore:CreateGroup
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -197,7 +188,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetGroup
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -213,7 +203,6 @@ paths:
       x-audience: operators
       x-action: predastore:RemoveGroup
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -228,7 +217,6 @@ paths:
       x-audience: operators
       x-action: predastore:ChangeGroupMembers
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -246,7 +234,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListPolicies
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       responses:
@@ -261,7 +248,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetPolicy
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -276,7 +262,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetPolicy
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -292,7 +277,6 @@ paths:
       x-audience: operators
       x-action: predastore:RemovePolicy
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -307,7 +291,6 @@ paths:
       x-audience: operators
       x-action: predastore:ChangePolicyHolders
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -325,7 +308,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListRoles
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       responses:
@@ -340,7 +322,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetRole
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -356,7 +337,6 @@ paths:
       x-audience: operators
       x-action: predastore:RevokeSessions
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -371,7 +351,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListUsers
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
       responses:
@@ -386,7 +365,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetUser
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -401,7 +379,6 @@ paths:
       x-audience: operators
       x-action: predastore:CreateUser
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -417,7 +394,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetUser
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -433,7 +409,6 @@ paths:
       x-audience: operators
       x-action: predastore:RemoveUser
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -448,7 +423,6 @@ paths:
       x-audience: operators
       x-action: predastore:ListUserKeys
       x-sessions: own-account
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -463,7 +437,6 @@ paths:
       x-audience: operators
       x-action: predastore:CreateUserKey
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -481,7 +454,6 @@ paths:
       x-audience: operators
       x-action: predastore:RemoveUserKey
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -497,7 +469,6 @@ paths:
       x-audience: operators
       x-action: predastore:ChangeUserKey
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: account, in: path, required: true, schema: { type: string } }
         - { name: name, in: path, required: true, schema: { type: string } }
@@ -514,7 +485,6 @@ paths:
       summary: "Show the throughput, latency and errors of the last 10 minutes"
       x-audience: operators
       x-action: predastore:GetActivity
-      x-feature-level: 9
       responses:
         "200":
           description: Success
@@ -528,7 +498,6 @@ paths:
       x-audience: operators
       x-action: predastore:Browse
       x-sessions: handler
-      x-feature-level: 7
       responses:
         "200":
           description: Success
@@ -551,7 +520,6 @@ paths:
       summary: "Show the import of a bucket"
       x-audience: nodes
       x-action: predastore:GetImport
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -567,7 +535,6 @@ paths:
       x-audience: operators
       x-action: predastore:FinishImport
       x-sessions: never
-      x-feature-level: 14
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -585,7 +552,6 @@ paths:
       x-audience: operators
       x-action: predastore:CancelImport
       x-sessions: never
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -600,7 +566,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetImport
       x-sessions: never
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -617,7 +582,6 @@ paths:
       description: "Pages are numbered from 0."
       x-audience: nodes
       x-action: predastore:GetImport
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
         - { name: page, in: path, required: true, schema: { type: string } }
@@ -634,7 +598,6 @@ paths:
       x-audience: operators
       x-action: predastore:FinishImport
       x-sessions: never
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -651,7 +614,6 @@ paths:
       x-audience: operators
       x-action: predastore:FinishImport
       x-sessions: never
-      x-feature-level: 11
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -706,7 +668,6 @@ paths:
       description: "The nodes look them up in their indexes, and read no data."
       x-audience: operators
       x-action: predastore:GetObjectPlacement
-      x-feature-level: 9
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -722,7 +683,6 @@ paths:
       summary: "Start a job that restores a versioned bucket to an earlier time"
       x-audience: operators
       x-action: predastore:RestoreBucket
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -738,7 +698,6 @@ paths:
       summary: "List one page of the changes that a restore would make"
       x-audience: operators
       x-action: predastore:PlanRestore
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -756,7 +715,6 @@ paths:
       x-audience: operators
       x-action: predastore:PreviewRule
       x-sessions: handler
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -773,7 +731,6 @@ paths:
       x-audience: operators
       x-action: predastore:ChangeBucketRule
       x-sessions: never
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
         - { name: verb, in: path, required: true, schema: { type: string, enum: [create, set, remove] } }
@@ -814,7 +771,6 @@ paths:
       x-audience: operators
       x-action: predastore:RevokeCertificate
       x-sessions: never
-      x-feature-level: 2
       parameters:
         - { name: serial, in: path, required: true, schema: { type: string } }
       responses:
@@ -840,7 +796,6 @@ paths:
       description: "All nodes apply the change to new objects within a second."
       x-audience: operators
       x-action: predastore:SetStorageClass
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -855,7 +810,6 @@ paths:
       summary: "Make a storage class use the settings of each bucket"
       x-audience: operators
       x-action: predastore:ResetStorageClass
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       responses:
@@ -892,7 +846,6 @@ paths:
       summary: "Show the settings that nodes inherit, with their origins"
       x-audience: nodes
       x-action: predastore:GetCluster
-      x-feature-level: 19
       responses:
         "200":
           description: Success
@@ -905,7 +858,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetCluster
       x-sessions: never
-      x-feature-level: 19
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/SetSharedSettings" } } }
       responses:
@@ -917,7 +869,7 @@ paths:
     get:
       operationId: listDrives
       summary: "List the drives of a node"
-      description: "From feature level 7, drive requests for another node are forwarded. Forwarded changes require an operator."
+      description: "Drive requests for another node are forwarded. Forwarded changes require an operator."
       x-audience: nodes
       x-action: predastore:ListDrives
       parameters:
@@ -1079,7 +1031,6 @@ paths:
       x-audience: operators
       x-action: predastore:ImportIam
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportIam" } } }
       responses:
@@ -1094,7 +1045,6 @@ paths:
       x-audience: operators
       x-action: predastore:PlanImport
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportSource" } } }
       responses:
@@ -1109,7 +1059,6 @@ paths:
       x-audience: operators
       x-action: predastore:PlanImport
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportRequest" } } }
       responses:
@@ -1124,7 +1073,6 @@ paths:
       x-audience: operators
       x-action: predastore:PlanImport
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportDirectories" } } }
       responses:
@@ -1139,7 +1087,6 @@ paths:
       x-audience: operators
       x-action: predastore:PlanImport
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportScanRequest" } } }
       responses:
@@ -1154,7 +1101,6 @@ paths:
       x-audience: operators
       x-action: predastore:PlanImport
       x-sessions: never
-      x-feature-level: 11
       responses:
         "200":
           description: Success
@@ -1167,7 +1113,6 @@ paths:
       description: "The list has at most 200 problems."
       x-audience: nodes
       x-action: predastore:ListImports
-      x-feature-level: 11
       responses:
         "200":
           description: Success
@@ -1180,7 +1125,6 @@ paths:
       x-audience: operators
       x-action: predastore:StartImport
       x-sessions: never
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportRequest" } } }
       responses:
@@ -1194,7 +1138,6 @@ paths:
       summary: "Limit the rate and concurrency of all imports"
       x-audience: operators
       x-action: predastore:SetImportLimits
-      x-feature-level: 11
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportLimits" } } }
       responses:
@@ -1209,7 +1152,6 @@ paths:
       description: "Resuming also restarts a stopped job. Waking ends the long pauses between the passes over an idle source."
       x-audience: operators
       x-action: predastore:ChangeImports
-      x-feature-level: 11
       parameters:
         - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, wake] } }
       responses:
@@ -1299,7 +1241,6 @@ paths:
       x-audience: operators
       x-action: predastore:ImportKey
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1359,7 +1300,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetKeyPermissions
       x-sessions: root
-      x-feature-level: 7
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1390,7 +1330,6 @@ paths:
       summary: "Show the master keys, and which nodes can use them"
       x-audience: nodes
       x-action: predastore:GetKmsStatus
-      x-feature-level: 10
       responses:
         "200":
           description: Success
@@ -1404,7 +1343,6 @@ paths:
       x-audience: operators
       x-action: predastore:ExportKeyring
       x-sessions: never
-      x-feature-level: 10
       responses:
         "200":
           description: Success
@@ -1417,7 +1355,6 @@ paths:
       x-audience: operators
       x-action: predastore:ConfirmExport
       x-sessions: never
-      x-feature-level: 10
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ConfirmExport" } } }
       responses:
@@ -1431,7 +1368,6 @@ paths:
       x-audience: operators
       x-action: predastore:ImportKeyring
       x-sessions: never
-      x-feature-level: 10
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ImportKeyring" } } }
       responses:
@@ -1445,7 +1381,6 @@ paths:
       summary: "List the master keys and their versions"
       x-audience: nodes
       x-action: predastore:ListMasterKeys
-      x-feature-level: 10
       responses:
         "200":
           description: Success
@@ -1456,7 +1391,6 @@ paths:
       summary: "Create a master key"
       x-audience: operators
       x-action: predastore:CreateMasterKey
-      x-feature-level: 10
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/CreateMasterKey" } } }
       responses:
@@ -1471,7 +1405,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetRecoveryKit
       x-sessions: never
-      x-feature-level: 23
       responses:
         "200":
           description: Success
@@ -1483,7 +1416,6 @@ paths:
       x-audience: operators
       x-action: predastore:ConfirmSecret
       x-sessions: never
-      x-feature-level: 23
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ConfirmSecret" } } }
       responses:
@@ -1498,7 +1430,6 @@ paths:
       x-audience: operators
       x-action: predastore:ResealSecrets
       x-sessions: never
-      x-feature-level: 21
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ResealSecrets" } } }
       responses:
@@ -1513,7 +1444,6 @@ paths:
       x-audience: operators
       x-action: predastore:RetireMasterKey
       x-sessions: never
-      x-feature-level: 10
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/RetireMasterKey" } } }
       responses:
@@ -1527,7 +1457,6 @@ paths:
       summary: "Add a version to a master key, and start the job that rewraps its bucket keys"
       x-audience: operators
       x-action: predastore:RotateMasterKey
-      x-feature-level: 10
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/RotateMasterKey" } } }
       responses:
@@ -1541,7 +1470,6 @@ paths:
       summary: "Show the state of lifecycle processing"
       x-audience: nodes
       x-action: predastore:GetLifecycle
-      x-feature-level: 8
       responses:
         "200":
           description: Success
@@ -1554,7 +1482,6 @@ paths:
       description: "Changes nothing."
       x-audience: operators
       x-action: predastore:PlanLifecycle
-      x-feature-level: 8
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/LifecycleDryRun" } } }
       responses:
@@ -1569,7 +1496,6 @@ paths:
       description: "Only a cluster without buckets can shorten it."
       x-audience: operators
       x-action: predastore:SetLifecycleDay
-      x-feature-level: 8
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/LifecycleDay" } } }
       responses:
@@ -1583,7 +1509,6 @@ paths:
       summary: "Pause or enable lifecycle processing in all buckets"
       x-audience: operators
       x-action: predastore:ChangeLifecycle
-      x-feature-level: 8
       parameters:
         - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, enable] } }
       responses:
@@ -1727,7 +1652,6 @@ paths:
       summary: "Start or end the maintenance mode of a node"
       x-audience: operators
       x-action: predastore:SetMaintenance
-      x-feature-level: 8
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1761,7 +1685,6 @@ paths:
       x-audience: operators
       x-action: predastore:Browse
       x-sessions: handler
-      x-feature-level: 16
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -1777,7 +1700,6 @@ paths:
       x-audience: operators
       x-action: predastore:GetPermissions
       x-sessions: handler
-      x-feature-level: 7
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/PermissionsQuery" } } }
       responses:
@@ -1817,7 +1739,6 @@ paths:
       description: "All nodes apply the change within a second."
       x-audience: operators
       x-action: predastore:SetPool
-      x-feature-level: 22
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1833,7 +1754,6 @@ paths:
       summary: "Show the replication destinations of all buckets"
       x-audience: nodes
       x-action: predastore:ListReplication
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -1847,7 +1767,6 @@ paths:
       x-audience: nodes
       x-action: predastore:Browse
       x-sessions: handler
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -1861,7 +1780,6 @@ paths:
       summary: "Pause, resume or retry the replication of a bucket"
       x-audience: operators
       x-action: predastore:ChangeReplication
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
         - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, retry] } }
@@ -1878,7 +1796,6 @@ paths:
       summary: "Limit the rate of replication"
       x-audience: operators
       x-action: predastore:SetReplicationRate
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/ReplicationRate" } } }
       responses:
@@ -1892,7 +1809,6 @@ paths:
       summary: "Compare one page of a bucket's objects with their replicas"
       x-audience: operators
       x-action: predastore:VerifyReplication
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -1910,7 +1826,6 @@ paths:
       x-audience: operators
       x-action: predastore:RevokeDerived
       x-sessions: root
-      x-feature-level: 21
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/Revocation" } } }
       responses:
@@ -1995,7 +1910,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetSso
       x-sessions: never
-      x-feature-level: 23
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/SsoSettings" } } }
       responses:
@@ -2010,7 +1924,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetSso
       x-sessions: never
-      x-feature-level: 23
       responses:
         "204":
           description: Success
@@ -2033,7 +1946,6 @@ paths:
       x-audience: operators
       x-action: predastore:StartStandby
       x-sessions: never
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/StartStandby" } } }
       responses:
@@ -2048,7 +1960,6 @@ paths:
       x-audience: nodes
       x-action: predastore:GetStandby
       x-sessions: never
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2065,7 +1976,6 @@ paths:
       description: "Pages are numbered from 0."
       x-audience: nodes
       x-action: predastore:GetStandby
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
         - { name: page, in: path, required: true, schema: { type: string } }
@@ -2080,7 +1990,6 @@ paths:
       summary: "List the failed and skipped versions of a bucket"
       x-audience: nodes
       x-action: predastore:GetStandby
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       responses:
@@ -2096,7 +2005,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2114,7 +2022,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 17
       parameters:
         - { name: bucket, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2131,7 +2038,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 20
       responses:
         "200":
           description: Success
@@ -2145,7 +2051,6 @@ paths:
       x-audience: operators
       x-action: predastore:StartStandby
       x-sessions: never
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/StandbyRetention" } } }
       responses:
@@ -2159,7 +2064,6 @@ paths:
       summary: "Limit the rate and concurrency of the standby"
       x-audience: operators
       x-action: predastore:SetStandbyLimits
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/StandbyLimits" } } }
       responses:
@@ -2173,7 +2077,6 @@ paths:
       summary: "List up to 1,000 settings and identities that differ from the source's"
       x-audience: nodes
       x-action: predastore:GetStandby
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -2185,7 +2088,6 @@ paths:
       summary: "Stop applying the source's changes"
       x-audience: operators
       x-action: predastore:ChangeStandby
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -2199,7 +2101,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/PromoteStandby" } } }
       responses:
@@ -2214,7 +2115,6 @@ paths:
       description: "After a rewind or an automatic pause, this needs a certificate."
       x-audience: operators
       x-action: predastore:ChangeStandby
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -2227,7 +2127,6 @@ paths:
       x-audience: operators
       x-action: predastore:ChangeStandby
       x-sessions: never
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -2241,7 +2140,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/RewindStandby" } } }
       responses:
@@ -2257,7 +2155,6 @@ paths:
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
-      x-feature-level: 17
       responses:
         "200":
           description: Success
@@ -2270,7 +2167,6 @@ paths:
       description: "It replaces the previous one."
       x-audience: operators
       x-action: predastore:VerifyStandby
-      x-feature-level: 17
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/VerifyStandby" } } }
       responses:
@@ -2285,7 +2181,6 @@ paths:
       description: "Its key stays valid."
       x-audience: operators
       x-action: predastore:ChangeStandby
-      x-feature-level: 19
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
@@ -2311,7 +2206,6 @@ paths:
       summary: "List the targets and the event backlogs of all buckets"
       x-audience: nodes
       x-action: predastore:ListTargets
-      x-feature-level: 16
       responses:
         "200":
           description: Success
@@ -2325,7 +2219,6 @@ paths:
       x-audience: operators
       x-action: predastore:SetTarget
       x-sessions: root
-      x-feature-level: 16
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2342,7 +2235,6 @@ paths:
       description: "They count as lost."
       x-audience: operators
       x-action: predastore:DiscardEvents
-      x-feature-level: 16
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2359,7 +2251,6 @@ paths:
       description: "Without `force`, returns 409 while it has rules or pending events."
       x-audience: operators
       x-action: predastore:RemoveTarget
-      x-feature-level: 16
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2376,7 +2267,6 @@ paths:
       description: "Also returns 200 if that fails."
       x-audience: operators
       x-action: predastore:TestTarget
-      x-feature-level: 16
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -2393,7 +2283,6 @@ paths:
       description: "The first call starts the trace and returns none. Repeating a call with the same cursor returns its requests again."
       x-audience: operators
       x-action: predastore:TraceRequests
-      x-feature-level: 9
       requestBody:
         content: { application/json: { schema: { $ref: "#/components/schemas/TraceQuery" } } }
       responses:
@@ -2481,7 +2370,7 @@ components:
       properties:
         path: { type: string, description: "The absolute path of an empty directory." }
         capacity_bytes: { type: integer, minimum: 0, description: "0 uses the entire file system." }
-        pool: { type: string, description: "Labels the drive. Requires feature level 22." }
+        pool: { type: string, description: "Labels the drive." }
     AppliedChange:
       type: object
       required: [action, kind, name]
@@ -2950,7 +2839,7 @@ components:
       properties:
         node: { type: string }
         place: { type: string, description: "The path in the configuration." }
-        scrub: { $ref: "#/components/schemas/Scrub", description: "Absent if the drive is offline, or its node is not upgraded." }
+        scrub: { $ref: "#/components/schemas/Scrub", description: "Absent if the drive is offline." }
     DriveStatus:
       type: object
       required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, reclaimable_bytes, damage_count, error_count, given_up, leaving]
@@ -3391,7 +3280,7 @@ components:
         token: { type: string, description: "The id of the join token." }
         machine: { type: string, description: "32 random hexadecimal digits. The first machine joins and may repeat the request. Other machines, expired tokens and other tokens get 409." }
         done: { type: boolean, description: "Deletes the sealed identity and revokes the token's certificate." }
-        drives_of: { type: string, description: "The id of a removed node whose drives and shards the machine takes over. 409 if that node was not removed, or below feature level 4." }
+        drives_of: { type: string, description: "The id of a removed node whose drives and shards the machine takes over. 409 if that node was not removed." }
     JoinedNode:
       type: object
       required: [node, state]
@@ -3420,7 +3309,7 @@ components:
         created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
         secret_changed_ms: { type: integer }
         description: { type: string }
-        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys, from feature level 7 on." }
+        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys." }
         user: { type: string, description: "Absent for a key of the root user." }
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
@@ -3430,7 +3319,7 @@ components:
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
         policy: { type: string, description: "The key policy, if `has_policy` is true." }
         owner_disabled: { type: boolean, description: "True if its user or account is disabled, or its user must sign in again." }
-        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
+        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included up to an hour late." }
     KeyChange:
       type: object
       required: [key, action, copied_bytes]
@@ -3459,7 +3348,7 @@ components:
         created_ms: { type: integer, description: "Since 1970; 0 if unknown." }
         secret_changed_ms: { type: integer }
         description: { type: string }
-        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys, from feature level 7 on." }
+        account: { type: string, description: "The account's name. This and the following fields describe listed and new keys." }
         user: { type: string, description: "Absent for a key of the root user." }
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
@@ -3469,7 +3358,7 @@ components:
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
         policy: { type: string, description: "The key policy, if `has_policy` is true." }
         owner_disabled: { type: boolean, description: "True if its user or account is disabled, or its user must sign in again." }
-        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
+        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included up to an hour late." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     KeyringExport:
       type: object
@@ -3505,7 +3394,7 @@ components:
         nodes: { type: array, items: { $ref: "#/components/schemas/KmsNode" } }
         rotations: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Those that are running, paused or failed." }
         warnings: { type: array, items: { type: string } }
-        exported_ms: { type: integer, description: "The last export of the keyring, since 1970. Recorded from feature level 22." }
+        exported_ms: { type: integer, description: "The last export of the keyring, since 1970." }
     LastBackup:
       type: object
       description: "Zero or empty before the first backup."
@@ -4412,7 +4301,7 @@ components:
       description: "At least one field must be present."
       additionalProperties: false
       properties:
-        name: { type: string, description: "Up to 40 letters, digits, spaces and . _ -. Empty removes the name. From feature level 22." }
+        name: { type: string, description: "Up to 40 letters, digits, spaces and . _ -. Empty removes the name." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"] }
         reconcile: { type: boolean, description: "Makes every node compare its drives with the layouts once." }
         inline_max_bytes: { type: integer, description: "From 0 to 65536." }
@@ -4422,15 +4311,15 @@ components:
         new_buckets: { type: string, enum: ["private", "open"] }
         minio_clients: { type: boolean }
         list_own_buckets: { type: boolean }
-        rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never. From feature level 8." }
-        drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB. From feature level 8." }
-        bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "`tcp` requires feature level 9. `tcp-unencrypted` requires level 15, and lets anyone on the network path read, forge and overwrite object data." }
-        encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
+        rebuild_after_seconds: { type: integer, minimum: 0, description: "0 is never." }
+        drive_bytes_per_second: { type: integer, minimum: 0, description: "At least 1 MiB." }
+        bulk_transport: { type: string, enum: ["quic", "tcp", "tcp-unencrypted"], description: "`tcp-unencrypted` lets anyone on the network path read, forge and overwrite object data." }
+        encryption: { type: boolean, description: "Requires a master key." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
-        minio_profile: { type: boolean, description: "From feature level 14." }
+        minio_profile: { type: boolean }
         accept_loss: { type: boolean, description: "Turns the sweep on although the journal has changes that the metadata lacks." }
-        balancing: { type: boolean, description: "Turning it on may move data. From feature level 22." }
-        strict_zones: { type: boolean, description: "From feature level 23." }
+        balancing: { type: boolean, description: "Turning it on may move data." }
+        strict_zones: { type: boolean }
     SetSharedSettings:
       type: object
       additionalProperties: false
@@ -4755,7 +4644,7 @@ components:
         muted: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "Omitted from `problems`, `reasons` and `warnings`." }
         failing_paths: { type: array, items: { $ref: "#/components/schemas/FailingPath" } }
         failing_tasks: { type: array, items: { $ref: "#/components/schemas/FailingTask" } }
-        complete: { type: boolean, description: "Every node that is known to run has reported its own view. Absent from older servers." }
+        complete: { type: boolean, description: "Every node that is known to run has reported its own view." }
         capacity: { $ref: "#/components/schemas/Capacity" }
         node: { type: string, description: "The name of the responding node." }
         zone_failures_left: { type: integer, minimum: 0, description: "How many whole zones may fail, whichever they are. Absent if the ring names no zone." }

@@ -95,8 +95,7 @@ function ruleKind(arns: string[]): RuleKind<ReplicationRule, FormFields, Stored>
 
 export function Rules(props: { bucket: string; state: Schema<"BucketReplication">; canEdit: boolean }) {
   const { bucket, state, canEdit } = props;
-  // During an upgrade, an older node may respond.
-  const arns = state.free_arns ?? state.usable_arns;
+  const arns = state.free_arns;
   const canAdd = arns.length > 0;
   return (
     <>

@@ -70,7 +70,6 @@ Result<const Record*> AccountEditor::put_key(const std::string& id,
   const bool is_root = settings.root.value_or(false);
   if (is_root && settings.user)
     return make_error(ErrorCode::InvalidArgument, "specify either a user or root, not both");
-  if (settings.user && !state().is_enabled()) return access::access_control_unavailable();
   PREDA_CHECK(access::check_text("secret access key", settings.secret_access_key, 256));
 
   const auto stored = access::get_key(state(), id);

@@ -52,7 +52,7 @@ class DeclaredBucket {
 
   // A missing bucket gets the state in which it would be created.
   Task<Result<void>> load(const access::AccessState& state) {
-    auto found = co_await fetch(state.is_enabled());
+    auto found = co_await fetch();
     exists_ = found.has_value();
     if (found) {
       stored_ = *std::move(found);
@@ -195,7 +195,7 @@ class DeclaredBucket {
     if (!found && is_transient(found.error())) co_return found.error();
     if (found)
       differences_.push_back(found->compare(settings_));
-    else if (found.error().code != ErrorCode::Unsupported)
+    else
       differences_.emplace_back().kept.push_back("failed to compare the rules: " +
                                                  found.error().detail);
     co_return Result<void>{};
@@ -226,14 +226,10 @@ class DeclaredBucket {
     co_return make_error(ErrorCode::Unavailable, "bucket " + name_ + " was replaced. Try again");
   }
 
-  Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
+  Task<Result<meta::BucketWithDocuments>> fetch() {
     static const std::vector<std::string> kNames{
         access::kPolicyDocument, access::kPublicAccessDocument, kCorsDocument, meta::kChosenRs};
-    if (has_documents)
-      co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
-    meta::BucketWithDocuments found;
-    PREDA_CO_TRY(found.bucket, co_await target_.buckets.get_bucket(name_, target_.deadline()));
-    co_return found;
+    co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
   }
 
   // A new bucket is created together with its documents, so it never exists without its policy.
@@ -275,15 +271,6 @@ Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
                                                      : ErrorCode::InvalidArgument,
       fmt::format("failed to update {}: {}. Earlier changes are stored; apply the file again",
                   subject, stored.error().to_string()));
-}
-
-bool needs_access_control(const api::Manifest& manifest) {
-  return manifest.sso || !manifest.policies.empty() || !manifest.groups.empty() ||
-         !manifest.users.empty() || !manifest.keys.empty() ||
-         std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
-           return bucket.second.is_public == true || bucket.second.policy ||
-                  bucket.second.public_folders || bucket.second.cors;
-         });
 }
 
 // A revoked key keeps its stored secret and state, or stays removed. A removed user stays removed
@@ -393,8 +380,6 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                          "a change of single sign-on requires a certificate");
   api::Manifest manifest = declared;
   PREDA_CO_TRY(const auto before, co_await target.identities.latest(target.deadline()));
-  if (!before->is_enabled() && needs_access_control(manifest))
-    co_return access::access_control_unavailable();
   PREDA_CO_TRY(const access::Record* owner, access::get_account(*before, target.account));
   auto followed = remove_followed_identities(*before, owner->account.id, manifest);
   std::vector<DeclaredBucket> buckets;
@@ -489,8 +474,6 @@ Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name
     settings.public_folders.emplace().emplace_back(kWholeBucket);
   }
   PREDA_CO_TRY(const auto state, co_await target.identities.latest(target.deadline()));
-  if (!state->is_enabled() && (settings.public_folders || settings.cors))
-    co_return access::access_control_unavailable();
   DeclaredBucket bucket{target, {}, std::move(name), std::move(settings)};
   PREDA_CO_CHECK(co_await bucket.load(*state));
   co_return co_await bucket.update(*state);

@@ -28,8 +28,7 @@ struct ApplyTarget {
 // Validates the whole manifest, commits its identities atomically, and then updates each bucket.
 // It writes only differences, so it can be repeated after an error and run on several nodes at the
 // same time. InvalidArgument: the manifest does not fit the cluster's state, and a retry cannot
-// help. Unsupported: it needs feature::kAccessControl, as everything but plain buckets does,
-// or feature::kChangeFeed. A standby skips the entries that it takes from its source.
+// help. A standby skips the entries that it takes from its source.
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                                                  const api::Manifest& declared);
 

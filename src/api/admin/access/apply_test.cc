@@ -17,7 +17,7 @@ std::string upload_policy_for(const std::string& principal) {
 
 class ApplyManifest : public access::AccessFixture {
  protected:
-  explicit ApplyManifest(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {
+  ApplyManifest() {
     manifest_.policies = {{"reader", {access::allow_policy("s3:GetObject")}}};
     manifest_.groups.emplace_back("staff", api::GroupSettings{})
         .second.policies.emplace(1, "reader");
@@ -247,19 +247,6 @@ TEST_F(LimitedKey, a_key_policy_never_grants_more_than_s3) {
   EXPECT_EQ(rights(key_), "r");
   declare("*");
   EXPECT_EQ(rights(key_), "rw");
-}
-
-class ApplyBeforeUpgrade : public ApplyManifest {
- protected:
-  ApplyBeforeUpgrade() : ApplyManifest(feature::kShardsByDrive) {}
-};
-
-TEST_F(ApplyBeforeUpgrade, only_plain_buckets_can_be_declared) {
-  EXPECT_EQ(apply().error().code, ErrorCode::Unsupported);
-  manifest_ = {.buckets = {{"files", {}}}};
-  EXPECT_EQ(apply()->changes.size(), 1U);
-  EXPECT_TRUE(apply()->changes.empty());
-  EXPECT_EQ(set_public(true).error().code, ErrorCode::Unsupported);
 }
 
 }  // namespace

@@ -21,7 +21,6 @@ Task<Result<std::vector<std::string>>> PolicySurvey::fetch_warnings(Instant dead
   std::vector<std::string> warnings;
   const auto state = co_await identities_.state(deadline);
   if (!state) co_return state.error();
-  if (!(*state)->is_enabled()) co_return warnings;
   // The next call continues after a failure.
   const Result<void> scanned = co_await scan_buckets(*state, deadline);
   const bool is_scanning = !unscanned_.empty();

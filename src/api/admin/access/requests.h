@@ -10,12 +10,9 @@
 namespace predastore::admin {
 
 inline constexpr std::size_t kPolicyRequestMaxBytes = 128 * 1024;  // an escaped policy document
-inline constexpr RouteOptions kAccessRead{.feature = feature::kAccessControl,
-                                          .sessions = Sessions::own_account};
-inline constexpr RouteOptions kAccessChange{.feature = feature::kAccessControl,
-                                            .status = 204,
-                                            .body_bytes_max = kPolicyRequestMaxBytes,
-                                            .sessions = Sessions::root};
+inline constexpr RouteOptions kAccessRead{.sessions = Sessions::own_account};
+inline constexpr RouteOptions kAccessChange{
+    .status = 204, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root};
 
 // Reports an exceeded limit or a missing feature level as Conflict, because nothing was changed.
 template <class T>

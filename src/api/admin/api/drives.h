@@ -42,7 +42,7 @@ BOOST_DESCRIBE_STRUCT(ReloadDrives, (), (replaced))
 struct AddDrive {
   std::string path{};                 // Required. The absolute path of an empty directory.
   std::uint64_t capacity_bytes = 0;   // 0 uses the entire file system.
-  std::optional<std::string> pool{};  // Labels the drive. Requires feature level 22.
+  std::optional<std::string> pool{};  // Labels the drive.
 };
 BOOST_DESCRIBE_STRUCT(AddDrive, (), (path, capacity_bytes, pool))
 

@@ -10,8 +10,7 @@ struct Key {
   std::int64_t created_ms = 0;  // Since 1970; 0 if unknown.
   std::int64_t secret_changed_ms = 0;
   std::string description{};
-  // The account's name. This and the following fields describe listed and new keys, from feature
-  // level 7 on.
+  // The account's name. This and the following fields describe listed and new keys.
   std::optional<std::string> account{};
   std::optional<std::string> user{};  // Absent for a key of the root user.
   std::optional<std::int64_t> expires_ms{};
@@ -25,7 +24,7 @@ struct Key {
   // True if its user or account is disabled, or its user must sign in again.
   std::optional<bool> owner_disabled{};
   // The last authenticated request, since 1970. Only in lists, and absent if none is recorded.
-  // Requests to other nodes are included from feature level 22, up to an hour late.
+  // Requests to other nodes are included up to an hour late.
   std::optional<std::int64_t> last_used_ms{};
 };
 BOOST_DESCRIBE_STRUCT(Key, (),

@@ -45,7 +45,7 @@ struct KmsStatus {
   std::vector<KmsNode> nodes{};
   std::vector<Job> rotations{};  // Those that are running, paused or failed.
   std::vector<std::string> warnings{};
-  // The last export of the keyring, since 1970. Recorded from feature level 22.
+  // The last export of the keyring, since 1970.
   std::optional<std::int64_t> exported_ms{};
 };
 BOOST_DESCRIBE_STRUCT(KmsStatus, (), (encryption, keys, nodes, rotations, warnings, exported_ms))

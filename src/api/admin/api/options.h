@@ -125,7 +125,7 @@ BOOST_DESCRIBE_STRUCT(Cluster, (),
 
 // At least one field must be present.
 struct SetCluster {
-  // Up to 40 letters, digits, spaces and . _ -. Empty removes the name. From feature level 22.
+  // Up to 40 letters, digits, spaces and . _ -. Empty removes the name.
   std::optional<std::string> name{};
   std::optional<std::string> compression{};  // One of: none, lz4, snappy, zstd.
   std::optional<bool> reconcile{};  // Makes every node compare its drives with the layouts once.
@@ -139,18 +139,18 @@ struct SetCluster {
   std::optional<std::string> new_buckets{};  // One of: private, open.
   std::optional<bool> minio_clients{};
   std::optional<bool> list_own_buckets{};
-  std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never. From feature level 8.
-  std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB. From feature level 8.
-  // One of: quic, tcp, tcp-unencrypted. `tcp` requires feature level 9. `tcp-unencrypted` requires
-  // level 15, and lets anyone on the network path read, forge and overwrite object data.
+  std::optional<std::uint32_t> rebuild_after_seconds{};   // 0 is never.
+  std::optional<std::uint64_t> drive_bytes_per_second{};  // At least 1 MiB.
+  // One of: quic, tcp, tcp-unencrypted. `tcp-unencrypted` lets anyone on the network path read,
+  // forge and overwrite object data.
   std::optional<std::string> bulk_transport{};
-  std::optional<bool> encryption{};              // Requires a master key. From feature level 10.
+  std::optional<bool> encryption{};              // Requires a master key.
   std::optional<std::string> degraded_writes{};  // One of: protect, allow, reject.
-  std::optional<bool> minio_profile{};           // From feature level 14.
+  std::optional<bool> minio_profile{};
   // Turns the sweep on although the journal has changes that the metadata lacks.
   std::optional<bool> accept_loss{};
-  std::optional<bool> balancing{};     // Turning it on may move data. From feature level 22.
-  std::optional<bool> strict_zones{};  // From feature level 23.
+  std::optional<bool> balancing{};  // Turning it on may move data.
+  std::optional<bool> strict_zones{};
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (name, compression, reconcile, inline_max_bytes, sweep, upgrade, admin,

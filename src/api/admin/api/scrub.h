@@ -33,7 +33,7 @@ BOOST_DESCRIBE_STRUCT(Scrub, (),
 struct DriveScrub {
   std::string node{};
   std::string place{};           // The path in the configuration.
-  std::optional<Scrub> scrub{};  // Absent if the drive is offline, or its node is not upgraded.
+  std::optional<Scrub> scrub{};  // Absent if the drive is offline.
 };
 BOOST_DESCRIBE_STRUCT(DriveScrub, (), (node, place, scrub))
 

@@ -278,7 +278,7 @@ struct Status {
   std::vector<Problem> muted{};     // Omitted from `problems`, `reasons` and `warnings`.
   std::vector<FailingPath> failing_paths{};
   std::vector<FailingTask> failing_tasks{};
-  // Every node that is known to run has reported its own view. Absent from older servers.
+  // Every node that is known to run has reported its own view.
   std::optional<bool> complete{};
   Capacity capacity{};
   std::string node{};  // The name of the responding node.

@@ -56,7 +56,7 @@ struct JoinNode {
   std::string machine{};
   bool done = false;  // Deletes the sealed identity and revokes the token's certificate.
   // The id of a removed node whose drives and shards the machine takes over. 409 if that node was
-  // not removed, or below feature level 4.
+  // not removed.
   std::string drives_of{};
 };
 BOOST_DESCRIBE_STRUCT(JoinNode, (), (token, machine, done, drives_of))

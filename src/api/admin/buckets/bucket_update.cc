@@ -332,9 +332,7 @@ Task<Result<api::RulePreview>> BucketUpdate::preview(Environment env, meta::Meta
 
 Task<Result<void>> BucketUpdate::check(meta::MetaService* meta, std::string account_id,
                                        replication::Targets planned, Instant deadline) const {
-  PREDA_CO_CHECK(co_await meta->require_level(feature::kVersioning, "this setting", deadline));
   if (!changes_replication()) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await meta->require_level(feature::kReplication, "replication", deadline));
   co_return co_await replication::check_rules(*meta, account_id, after_.replication.xml,
                                               std::move(planned), deadline);
 }
@@ -347,9 +345,7 @@ Task<Result<void>> BucketUpdate::store(meta::MetaService* meta, std::string acco
   meta::WriteDeadline until{deadline};
   until.incarnation = old.incarnation;
   std::optional<std::uint64_t> expected;
-  PREDA_CO_TRY(const bool can_compare,
-               co_await meta->has_reached(feature::kAdministration, deadline));
-  if (is_conditional_ && can_compare) expected = document_changes_;
+  if (is_conditional_) expected = document_changes_;
 
   const Versioning versioning = bucket().versioning;
   if (versioning != old.versioning && versioning == Versioning::enabled) {

@@ -39,7 +39,7 @@ class BucketUpdate {
   Task<Result<api::RulePreview>> preview(Environment env, meta::MetaService* meta,
                                          api::PreviewRule request, Instant until) const;
 
-  // Checks the feature level, and that the owning account may use the replication targets.
+  // Checks that the owning account may use the replication targets.
   Task<Result<void>> check(meta::MetaService* meta, std::string account_id,
                            replication::Targets planned, Instant deadline) const;
   // Writes only differences. After change_rule(), Conflict if the bucket's documents have changed.

@@ -117,8 +117,6 @@ Task<Result<void>> DeclaredStorage::plan(const api::Manifest& manifest) {
 
 Task<Result<void>> DeclaredStorage::load(const api::Manifest& manifest) {
   meta::MetaService& meta = target_.buckets;
-  PREDA_CO_CHECK(co_await meta.require_level(feature::kStorageClasses, "a declared scheme or class",
-                                             target_.deadline()));
   if (target_.view != nullptr) {
     // A drive that was just added counts. The leader would make the same changes within seconds.
     cluster::PoolFollower follower{target_.env, *target_.view};

@@ -38,19 +38,8 @@ constexpr cluster::Advice kMembersFileAdvice{
     "members_file",
     "Make the directory writable, or set `meta = false` in the node's own `[[nodes]]` section."};
 
-// Empty if the node will renew its certificate automatically.
-std::string renewal_obstacle(const cluster::ClusterReport& report,
-                             const cluster::CertificateState& state) {
-  // Renewal uses the level that all nodes support, even if the cluster has not raised it yet.
-  if (report.state &&
-      std::max(report.state->feature_level, report.upgrade.next) < feature::kSelfRenewal)
-    return "automatic renewal requires that all nodes are upgraded";
-  return state.renewal_problem;
-}
-
-void check_certificates(const cluster::ClusterReport& report, const std::string& node,
-                        const cluster::CertificateState& state, WallTime now,
-                        std::vector<Finding>& findings) {
+void check_certificates(const std::string& node, const cluster::CertificateState& state,
+                        WallTime now, std::vector<Finding>& findings) {
   const WallTime s3_expiry{std::chrono::milliseconds{state.s3_ends_ms}};
   if (state.s3_ends_ms != 0 && s3_expiry <= now + kS3ExpiryNotice)
     findings.push_back({{.node = node, .advice = &kS3CertificateAdvice},
@@ -59,7 +48,7 @@ void check_certificates(const cluster::ClusterReport& report, const std::string&
                         s3_expiry > now});
   const WallTime expiry{std::chrono::milliseconds{state.ends_ms}};
   if (state.ends_ms == 0 || expiry > now + kExpiryNotice) return;
-  const std::string obstacle = renewal_obstacle(report, state);
+  const std::string& obstacle = state.renewal_problem;
   const std::string outlook =
       obstacle.empty() ? "is renewed automatically. Run `predastore cert renew` only if other TLS "
                          "clients, such as Prometheus, verify the node with ca.pem"
@@ -150,7 +139,7 @@ FeatureHealth check_nodes(const cluster::ClusterReport& report, WallTime now) {
   FeatureHealth health;
   for (const cluster::NodeReport& node : report.nodes) {
     if (!node.own) continue;
-    check_certificates(report, node.name, node.own->certificates, now, health.findings);
+    check_certificates(node.name, node.own->certificates, now, health.findings);
     if (const auto& problem = node.own->members_file_problem)
       health.findings.push_back({{.node = node.name, .advice = &kMembersFileAdvice},
                                  fmt::format("node {} failed to write {} and would bootstrap a new "

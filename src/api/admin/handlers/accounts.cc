@@ -81,16 +81,13 @@ Task<Result<api::AppliedChanges>> apply_to_account(const Call& call, api::Manife
 std::span<const Route> account_routes() {
   static constexpr std::array kRoutes{
       route<list_accounts>(api::kListAccounts, Audience::operators, "predastore:ListAccounts",
-                           "List the accounts. The first account is named `root`.",
-                           {.feature = feature::kAccessControl}),
-      route<add_account>(
-          api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
-          "Create an account and a key for its root user.",
-          {.feature = feature::kAccessControl, .status = 201, .sessions = Sessions::root}),
-      route<set_account>(
-          api::kSetAccount, Audience::operators, "predastore:SetAccount",
-          "Disable or enable an account, or change its quota.",
-          {.feature = feature::kAccountLimits, .status = 204, .sessions = Sessions::root}),
+                           "List the accounts. The first account is named `root`."),
+      route<add_account>(api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
+                         "Create an account and a key for its root user.",
+                         {.status = 201, .sessions = Sessions::root}),
+      route<set_account>(api::kSetAccount, Audience::operators, "predastore:SetAccount",
+                         "Disable or enable an account, or change its quota.",
+                         {.status = 204, .sessions = Sessions::root}),
       route<remove_account>(api::kRemoveAccount, Audience::operators, "predastore:RemoveAccount",
                             "Remove an empty account and its root keys.", kAccessChange),
       route<apply_to_account>(
@@ -100,9 +97,7 @@ std::span<const Route> account_routes() {
       route<explain_access>(
           api::kExplain, Audience::operators, "predastore:Explain",
           "Decide an S3 action without running it, and name the deciding statement.",
-          {.feature = feature::kAccessControl,
-           .body_bytes_max = 2 * kPolicyRequestMaxBytes,
-           .is_read_only = true}),
+          {.body_bytes_max = 2 * kPolicyRequestMaxBytes, .is_read_only = true}),
   };
   return kRoutes;
 }

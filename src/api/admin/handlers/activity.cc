@@ -119,12 +119,12 @@ std::span<const Route> activity_routes() {
   static constexpr std::array kRoutes{
       route<get_activity>(api::kGetActivity, Audience::operators, "predastore:GetActivity",
                           "Show the throughput, latency and errors of the last 10 minutes.",
-                          {.feature = feature::kLiveActivity, .is_shared = true}),
+                          {.is_shared = true}),
       route<trace_requests>(
           api::kTrace, Audience::operators, "predastore:TraceRequests",
           "Poll the S3 requests that all nodes have finished. The first call starts the trace and "
           "returns none. Repeating a call with the same cursor returns its requests again.",
-          {.feature = feature::kLiveActivity, .body_bytes_max = 64 * 1024, .is_read_only = true}),
+          {.body_bytes_max = 64 * 1024, .is_read_only = true}),
   };
   return kRoutes;
 }

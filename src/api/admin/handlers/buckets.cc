@@ -79,12 +79,12 @@ std::span<const Route> bucket_routes() {
       route<change_bucket_rule>(api::kChangeBucketRule, Audience::operators,
                                 "predastore:ChangeBucketRule",
                                 "Create, change or remove one lifecycle or replication rule.",
-                                {.feature = feature::kLifecycle, .sessions = Sessions::never}),
+                                {.sessions = Sessions::never}),
       route<preview_bucket_rule>(
           api::kPreviewRule, Audience::operators, "predastore:PreviewRule",
           "Count the objects that a lifecycle rule matches, and those that are due now. After 3 s, "
           "it returns an estimate.",
-          {.feature = feature::kLifecycle, .sessions = Sessions::handler, .is_read_only = true}),
+          {.sessions = Sessions::handler, .is_read_only = true}),
       route<remove_bucket>(api::kRemoveBucket, Audience::operators, "predastore:RemoveBucket",
                            "Remove an empty bucket, and abort its incomplete uploads.",
                            {.status = 204, .sessions = Sessions::never}),

@@ -47,14 +47,12 @@ bool is_revocable_name(std::string_view text) {
 // A name can consist of hexadecimal digits, so each entry applies to serial numbers and names.
 Task<Result<api::RevokedCertificates>> revoke_certificate(const Call& call) {
   const std::string& serial = call.parameters[0];
-  if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos) {
-    if (!is_revocable_name(serial))
-      co_return make_error(ErrorCode::InvalidArgument,
-                           "specify the name of an operator or monitor, or a serial number of at "
-                           "most 40 lowercase hexadecimal digits, as shown by `cert show`");
-    PREDA_CO_CHECK(co_await call.meta.require_level(feature::kRevokedNames, "revocation by name",
-                                                    call.deadline()));
-  }
+  const bool is_serial =
+      serial.size() <= 40 && serial.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!is_serial && !is_revocable_name(serial))
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "specify the name of an operator or monitor, or a serial number of at "
+                         "most 40 lowercase hexadecimal digits, as shown by `cert show`");
   if (call.caller.holder.serial == serial || call.caller.holder.name == serial)
     co_return make_error(
         ErrorCode::Conflict,
@@ -78,7 +76,7 @@ std::span<const Route> certificate_routes() {
           "Revoke a certificate permanently. All nodes reject it within a "
           "second. Revoking the caller's own certificate returns 409. The name of an operator or "
           "monitor in place of the serial number revokes all its certificates.",
-          {.feature = feature::kOperators, .sessions = Sessions::never}),
+          {.sessions = Sessions::never}),
   };
   return kRoutes;
 }

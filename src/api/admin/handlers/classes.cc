@@ -35,10 +35,6 @@ Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass
   PREDA_CO_TRY(meta::StorageClassChange change, parse_class_change(name, request));
   if (!change.sets_rs && !change.sets_compression && !request.pool)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
-  if (request.pool == "none") {  // no class has a pool below that level
-    PREDA_CO_TRY(change.sets_pool,
-                 co_await call.meta.has_reached(feature::kPools, call.deadline()));
-  }
   const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
   PREDA_CO_CHECK(co_await cluster::check_class_choice(chooser, change));
   PREDA_CO_CHECK(co_await call.meta.set_storage_class(std::move(change), call.deadline()));
@@ -56,17 +52,15 @@ Task<Result<api::StorageClass>> reset_class(const Call& call) {
 }  // namespace
 
 std::span<const Route> class_routes() {
-  static constexpr RouteOptions kGated{.feature = feature::kStorageClasses};
   static constexpr std::array kRoutes{
       route<list_classes>(api::kListClasses, Audience::nodes, "predastore:ListStorageClasses",
                           "List the storage classes."),
       route<set_class>(
           api::kSetClass, Audience::operators, "predastore:SetStorageClass",
           "Set the scheme, pool or compression of a storage class. All nodes apply the "
-          "change to new objects within a second.",
-          kGated),
+          "change to new objects within a second."),
       route<reset_class>(api::kResetClass, Audience::operators, "predastore:ResetStorageClass",
-                         "Make a storage class use the settings of each bucket.", kGated),
+                         "Make a storage class use the settings of each bucket."),
   };
   return kRoutes;
 }

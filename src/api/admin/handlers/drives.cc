@@ -92,8 +92,8 @@ Task<Result<api::ScrubList>> get_scrub(const Call& call) {
 std::span<const Route> drive_routes() {
   static constexpr std::array kRoutes{
       route<list_drives>(api::kListDrives, Audience::nodes, "predastore:ListDrives",
-                         "List the drives of a node. From feature level 7, drive requests for "
-                         "another node are forwarded. Forwarded changes require an operator.",
+                         "List the drives of a node. Drive requests for another node are "
+                         "forwarded. Forwarded changes require an operator.",
                          {.is_read_only = true}),
       route<reload_drives>(
           api::kReloadDrives, Audience::serving_node, "predastore:ChangeDrives",

@@ -42,13 +42,9 @@ Result<FeedSettings> parse_feed_settings(const api::SetBucket& request) {
 
 Task<Result<FeedSettings>> fetch_feed_settings(meta::Client& meta, Incarnation bucket,
                                                Instant deadline) {
-  PREDA_CO_TRY(const bool has_feeds, co_await meta.has_reached(feature::kChangeFeed, deadline));
-  meta::pb::FeedPage page;
-  if (has_feeds) {
-    meta::pb::ReadFeed query;
-    query.set_incarnation(bucket.value());
-    PREDA_CO_TRY(page, co_await meta.fetch(std::move(query), deadline));
-  }
+  meta::pb::ReadFeed query;
+  query.set_incarnation(bucket.value());
+  PREDA_CO_TRY(const meta::pb::FeedPage page, co_await meta.fetch(std::move(query), deadline));
   const meta::pb::FeedOptions& options = page.feed().options();
   co_return FeedSettings{options.keep_ms(), options.bytes_max(), options.refuses_when_full()};
 }
@@ -56,11 +52,6 @@ Task<Result<FeedSettings>> fetch_feed_settings(meta::Client& meta, Incarnation b
 Task<Result<void>> store_feed_settings(meta::Client& meta, std::string bucket,
                                        FeedSettings settings, Instant deadline) {
   if (settings.is_empty()) co_return Result<void>{};
-  PREDA_CO_TRY(const bool has_feeds, co_await meta.has_reached(feature::kChangeFeed, deadline));
-  if (!has_feeds)
-    co_return make_error(
-        ErrorCode::Conflict,
-        "the change feed requires feature level 16; see `predastore cluster set --upgrade`");
   meta::pb::SetFeedOptions command;
   command.set_bucket(std::move(bucket));
   command.set_sets_keep(settings.keep_ms.has_value());

@@ -20,10 +20,9 @@ struct FeedSettings {
 };
 
 Result<FeedSettings> parse_feed_settings(const api::SetBucket& request);
-// Returns all values. Below feature::kChangeFeed, they are the defaults.
+// Returns all values.
 Task<Result<FeedSettings>> fetch_feed_settings(meta::Client& meta, Incarnation bucket,
                                                Instant deadline);
-// Conflict below feature::kChangeFeed, unless `settings` is empty.
 Task<Result<void>> store_feed_settings(meta::Client& meta, std::string bucket,
                                        FeedSettings settings, Instant deadline);
 

@@ -184,9 +184,6 @@ Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLost
   const Instant until = call.deadline(kNameSearchTimeout);
   do {
     auto page = co_await meta::fetch_owners(&call.meta, query, call.deadline());
-    if (!page && page.error().code == ErrorCode::Unsupported)
-      co_return make_error(ErrorCode::Conflict,
-                           "the metadata leader cannot list lost objects. Upgrade all nodes");
     if (!page) co_return page.error();
     for (const meta::ChunkOwner& owner : page->owners) {
       lost.objects.push_back({.bucket = owner.bucket,

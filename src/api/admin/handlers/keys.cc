@@ -36,7 +36,6 @@ void log_key_change(const char* event, const Call& call, std::string_view id) {
 api::Key with_owner(const Call& call, const access::AccessState& state,
                     const access::pb::AccessKey& key) {
   api::Key body{key.id(), key.is_enabled(), key.created_ms(), key.changed_ms(), key.description()};
-  if (!state.is_enabled()) return body;
   if (const auto* account = state.find_account(key.account())) body.account = account->name;
   if (const auto* user = state.find_by_id(key.user())) body.user = user->entity().name();
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
@@ -243,10 +242,8 @@ Task<Result<api::Key>> change_user_key(const Call& call) {
 
 std::span<const Route> key_routes() {
   constexpr RouteOptions kRootOnly{.sessions = Sessions::root};
-  constexpr RouteOptions kNewKey{.feature = feature::kAccessControl,
-                                 .status = 201,
-                                 .body_bytes_max = kPolicyRequestMaxBytes,
-                                 .sessions = Sessions::root};
+  constexpr RouteOptions kNewKey{
+      .status = 201, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root};
   static constexpr std::array kRoutes{
       route<list_keys>(api::kListKeys, Audience::operators, "predastore:ListKeys",
                        "List the S3 access keys, without their secrets."),
@@ -259,9 +256,7 @@ std::span<const Route> key_routes() {
       route<change_key_permissions>(
           api::kSetKeyPermissions, Audience::operators, "predastore:SetKeyPermissions",
           "Replace a key's policy. A generated user and its keys change too, if they share it.",
-          {.feature = feature::kAccessControl,
-           .body_bytes_max = kPolicyRequestMaxBytes,
-           .sessions = Sessions::root}),
+          {.body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
                         "Remove an access key. All nodes reject it within 5 s.",
                         {.status = 204, .sessions = Sessions::root}),
@@ -275,7 +270,7 @@ std::span<const Route> key_routes() {
       route<revoke_derived>(api::kRevokeDerived, Audience::operators, "predastore:RevokeDerived",
                             "Revoke a key, user or role together with its derived keys. Returns "
                             "the derived keys that it has disabled.",
-                            {.feature = feature::kFinalRevocation, .sessions = Sessions::root}),
+                            kRootOnly),
       route<list_user_keys>(api::kListUserKeys, Audience::operators, "predastore:ListUserKeys",
                             "List a user's access keys.", kAccessRead),
       route<create_user_key>(api::kCreateUserKey, Audience::operators, "predastore:CreateUserKey",
@@ -283,8 +278,7 @@ std::span<const Route> key_routes() {
       route<remove_user_key>(api::kRemoveUserKey, Audience::operators, "predastore:RemoveUserKey",
                              "Remove a user's access key.", kAccessChange),
       route<change_user_key>(api::kChangeUserKey, Audience::operators, "predastore:ChangeUserKey",
-                             "Enable or disable a user's access key.",
-                             {.feature = feature::kAccessControl, .sessions = Sessions::root}),
+                             "Enable or disable a user's access key.", kRootOnly),
   };
   return kRoutes;
 }

@@ -76,22 +76,19 @@ Task<Result<api::LifecyclePlan>> plan_lifecycle(const Call& call, api::Lifecycle
 }  // namespace
 
 std::span<const Route> lifecycle_routes() {
-  static constexpr RouteOptions kOptions{.feature = feature::kLifecycle};
   static constexpr std::array kRoutes{
       route<get_lifecycle>(api::kGetLifecycle, Audience::nodes, "predastore:GetLifecycle",
-                           "Show the state of lifecycle processing.", kOptions),
+                           "Show the state of lifecycle processing."),
       route<change_lifecycle>(api::kChangeLifecycle, Audience::operators,
                               "predastore:ChangeLifecycle",
-                              "Pause or enable lifecycle processing in all buckets.", kOptions),
+                              "Pause or enable lifecycle processing in all buckets."),
       route<set_lifecycle_day>(api::kSetLifecycleDay, Audience::operators,
                                "predastore:SetLifecycleDay",
                                "Set the length of a lifecycle day, for tests. Only a cluster "
-                               "without buckets can shorten it.",
-                               kOptions),
+                               "without buckets can shorten it."),
       route<plan_lifecycle>(api::kDryRunLifecycle, Audience::operators, "predastore:PlanLifecycle",
                             "List one page of the actions that a bucket's lifecycle rules would "
-                            "take. Changes nothing.",
-                            kOptions),
+                            "take. Changes nothing."),
   };
   return kRoutes;
 }

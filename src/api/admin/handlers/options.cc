@@ -36,18 +36,6 @@ Error invalid_option(std::string why) {
   return make_error(ErrorCode::InvalidArgument, std::move(why));
 }
 
-Error level_too_low(FeatureLevel level, std::string_view subject) {
-  return make_error(ErrorCode::Conflict, std::string{subject} + " requires feature level " +
-                                             std::to_string(static_cast<std::uint32_t>(level)) +
-                                             "; see `predastore cluster set --upgrade`");
-}
-
-Task<Result<void>> require_level(const Call& call, FeatureLevel level, std::string_view subject) {
-  PREDA_CO_TRY(const bool is_supported, co_await call.meta.has_reached(level, call.deadline()));
-  if (!is_supported) co_return level_too_low(level, subject);
-  co_return Result<void>{};
-}
-
 Result<std::optional<Compression>> compression_option(const std::optional<std::string>& text) {
   if (!text) return std::optional<Compression>{};
   if (const auto compression = parse_compression(*text)) return compression;
@@ -106,7 +94,7 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
     body.when_full = feed->refuses_when_full.value_or(false) ? "refuse" : "drop";
   }
   const auto state = co_await call.identities.state(call.deadline());
-  if (!state || !(*state)->is_enabled()) co_return body;
+  if (!state) co_return body;
   add_owner(body, bucket, **state);
   const auto settings =
       co_await access::load_bucket_access(call.meta, bucket.name, call.deadline(), nullptr);
@@ -131,7 +119,7 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
   for (const BucketRecord& bucket : buckets) {
     list.buckets.push_back(bucket_body(bucket, uses));
     if (topology.has_pools()) list.buckets.back().pool = bucket.pool.name();
-    if (state && (*state)->is_enabled()) add_owner(list.buckets.back(), bucket, **state);
+    if (state) add_owner(list.buckets.back(), bucket, **state);
   }
   co_return list;
 }
@@ -141,18 +129,15 @@ Task<Result<api::Bucket>> show_bucket(const Call& call) {
   PREDA_CO_TRY(api::Bucket body, co_await bucket_details(call, std::move(bucket)));
   // A session needs the permission of the S3 operation for each kind of rule.
   if (call.caller.identity != nullptr) co_return body;
-  const auto stored = co_await BucketUpdate::fetch(&call.meta, body.name, call.deadline());
-  if (!stored && stored.error().code != ErrorCode::Unsupported) co_return stored.error();
-  if (stored) body.rules = stored->rules();
+  PREDA_CO_TRY(const BucketUpdate stored,
+               co_await BucketUpdate::fetch(&call.meta, body.name, call.deadline()));
+  body.rules = stored.rules();
   co_return body;
 }
 
 // Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
 Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOptions options) {
   if (!options.rs) co_return co_await call.meta.set_bucket_options(options, call.deadline());
-  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
-  if (state.feature_level < feature::kShardsByDrive)
-    co_return co_await call.meta.set_bucket_options(options, call.deadline());
   PREDA_CO_TRY(
       const meta::BucketDocument before,
       co_await call.meta.get_bucket_document(options.bucket, meta::kChosenRs, call.deadline()));
@@ -191,7 +176,6 @@ Task<Result<void>> check_no_leading_slashes(const Call& call, BucketRecord bucke
 Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
   if (mode != "keep" && mode != "strip")
     co_return invalid_option("\"leading_slashes\" must be keep or strip");
-  PREDA_CO_CHECK(co_await require_level(call, feature::kMinioProfile, "this setting"));
   PREDA_CO_TRY(const auto bucket,
                co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
   meta::BucketDocumentChange change;
@@ -244,7 +228,6 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   PREDA_CO_TRY(const FeedSettings feed, parse_feed_settings(request));
   if (request.pool) {
     PREDA_CO_TRY(options.pool, Pool::parse(*request.pool));
-    PREDA_CO_CHECK(co_await require_level(call, feature::kPools, "a pool"));
     PREDA_CO_CHECK(co_await call.meta.get_bucket(options.bucket, call.deadline()));
   }
   const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
@@ -273,7 +256,6 @@ Task<Result<api::Bucket>> set_bucket(const Call& call, api::SetBucket request) {
                                      .default_retention = request.default_retention};
   if (!has_data_settings(settings)) co_return co_await change_bucket(call, std::move(request));
   if (call.caller.identity != nullptr) co_return data_settings_need_certificate();
-  PREDA_CO_CHECK(co_await require_level(call, feature::kVersioning, "versioning"));
   PREDA_CO_TRY(BucketUpdate update,
                co_await BucketUpdate::fetch(&call.meta, call.parameters[0], call.deadline()));
   PREDA_CO_CHECK(update.declare(settings));
@@ -305,8 +287,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   PREDA_CO_TRY(const auto repairs,
                co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
   body.drive_bytes_per_second = repairs.drive_bytes_per_second;
-  if (state.feature_level >= feature::kNodeMaintenance)
-    body.rebuild_after_seconds = repairs.rebuild_after_seconds;
+  body.rebuild_after_seconds = repairs.rebuild_after_seconds;
   PREDA_CO_TRY(const auto transport, co_await kBulkTransport.get(call.meta, call.deadline()));
   const cluster::LaneStatus own = call.local_numbers().node.lane;
   const std::string_view over_tcp = own.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
@@ -327,11 +308,6 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
 Task<Result<void>> set_administrators(const Call& call, std::string admins) {
   if (admins != meta::kByOperators && admins != meta::kByNodes)
     co_return invalid_option("\"admin\" must be operators or nodes");
-  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
-  if (state.feature_level < feature::kOperators)
-    co_return make_error(ErrorCode::Conflict,
-                         "the cluster has feature level 1, which does not support operator "
-                         "certificates; see `predastore cluster set --upgrade`");
   if (admins == meta::kByOperators && call.caller.holder.role != crypto::Role::operating)
     co_return make_error(ErrorCode::Conflict,
                          "this change requires an operator certificate, to prevent a lockout; "
@@ -356,10 +332,8 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
 
 Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& request) {
   constexpr std::uint64_t kDriveSpeedMin = repair::kDriveBytesPerSecondMin;
-  if (!request.rebuild_after_seconds && !request.drive_bytes_per_second) co_return Result<void>{};
   if (request.drive_bytes_per_second.value_or(kDriveSpeedMin) < kDriveSpeedMin)
     co_return invalid_option("the drive speed must be at least 1 MiB per second");
-  PREDA_CO_CHECK(co_await require_level(call, feature::kNodeMaintenance, "this setting"));
   if (const auto seconds = request.rebuild_after_seconds) {
     PREDA_CO_CHECK(
         co_await meta::settings::kRebuildAfter.put(call.meta, *seconds, call.deadline()));
@@ -372,18 +346,12 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
 
 Task<Result<void>> set_balancing(const Call& call, std::optional<bool> is_on) {
   if (!is_on.has_value()) co_return Result<void>{};
-  if (*is_on) {
-    PREDA_CO_CHECK(co_await require_level(call, feature::kBalancing, "balancing"));
-  }
   const int value = *is_on ? 1 : 0;
   co_return co_await meta::settings::kBalancing.put(call.meta, value, call.deadline());
 }
 
 Task<Result<void>> set_strict_zones(const Call& call, std::optional<bool> is_on) {
   if (!is_on.has_value()) co_return Result<void>{};
-  if (*is_on) {
-    PREDA_CO_CHECK(co_await require_level(call, feature::kStrictZones, "the strict zone rule"));
-  }
   const int value = *is_on ? 1 : 0;
   co_return co_await meta::settings::kStrictZones.put(call.meta, value, call.deadline());
 }
@@ -396,23 +364,11 @@ Task<Result<void>> set_cluster_name(const Call& call, const api::SetCluster& req
   const std::string& name = *request.name;
   if (name.size() > kClusterNameMaxBytes || name.find_first_not_of(kAllowed) != std::string::npos)
     co_return invalid_option("a cluster name has up to 40 letters, digits, spaces and . _ -");
-  PREDA_CO_CHECK(co_await require_level(call, feature::kAdministration, "a cluster name"));
   co_return co_await meta::settings::kClusterName.put(call.meta, name, call.deadline());
-}
-
-// `quic` is stored too, so that a node's initial value cannot replace it.
-Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
-  const std::string subject = "the transport " + transport;
-  PREDA_CO_CHECK(co_await require_level(call, level_of_bulk_transport(transport), subject));
-  co_return co_await kBulkTransport.put(call.meta, transport, call.deadline());
 }
 
 // Without a master key, every write would fail.
 Task<Result<void>> set_encryption(const Call& call, bool is_on) {
-  PREDA_CO_TRY(const bool is_supported,
-               co_await call.meta.has_reached(feature::kEncryption, call.deadline()));
-  if (!is_supported && !is_on) co_return Result<void>{};
-  if (!is_supported) co_return level_too_low(feature::kEncryption, "encryption");
   if (is_on) {
     const std::string name = kms::kDefaultKeyName;
     const auto key = co_await call.key_service.check_key(name, call.deadline());
@@ -452,16 +408,13 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
 
   if (request.degraded_writes && !parse_degraded_writes(*request.degraded_writes))
     co_return invalid_option("\"degraded_writes\" must be protect, allow or reject");
-  if (request.degraded_writes == name_of(DegradedWrites::reject)) {
-    // The gateways of older releases would still acknowledge such writes.
-    PREDA_CO_CHECK(co_await require_level(call, feature::kConversion, "rejecting degraded writes"));
-  }
   PREDA_CO_CHECK(co_await set_cluster_name(call, request));
   if (request.encryption.has_value()) {
     PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
   }
   if (transport) {
-    PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
+    // `quic` is stored too, so that a node's initial value cannot replace it.
+    PREDA_CO_CHECK(co_await kBulkTransport.put(call.meta, *transport, call.deadline()));
   }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
   PREDA_CO_CHECK(co_await set_balancing(call, request.balancing));

@@ -203,14 +203,12 @@ std::span<const Route> permission_routes() {
       route<browse>(api::kBrowse, Audience::operators, "predastore:Browse",
                     "List the buckets and prefixes that the caller can open. A certificate counts "
                     "as the root user of the first account.",
-                    {.feature = feature::kAccessControl, .sessions = Sessions::handler}),
+                    {.sessions = Sessions::handler}),
       route<get_permissions>(
           api::kGetPermissions, Audience::operators, "predastore:GetPermissions",
           "List the actions that the caller may take. Conditions on request headers, tags and "
           "object ACLs are evaluated as if those were absent.",
-          {.feature = feature::kAccessControl,
-           .sessions = Sessions::handler,
-           .is_read_only = true}),
+          {.sessions = Sessions::handler, .is_read_only = true}),
       route<list_grantees>(api::kListGrantees, Audience::operators, "predastore:ListGrantees",
                            "List the account's identities that can use one of its buckets. "
                            "Conditions are evaluated for the caller's connection.",

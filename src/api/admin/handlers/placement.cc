@@ -187,7 +187,7 @@ std::span<const Route> placement_routes() {
           api::kGetPlacement, Audience::operators, "predastore:GetObjectPlacement",
           "Show the node, drive and state of an object's shards. The nodes look them up in their "
           "indexes, and read no data.",
-          {.feature = feature::kLiveActivity, .is_read_only = true}),
+          {.is_read_only = true}),
   };
   return kRoutes;
 }

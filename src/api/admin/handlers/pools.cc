@@ -95,8 +95,7 @@ std::span<const Route> pool_routes() {
                         "List the pools."),
       route<change_pool>(api::kSetPool, Audience::operators, "predastore:SetPool",
                          "Change the settings of a pool. All nodes apply the change within a "
-                         "second.",
-                         {.feature = feature::kPools}),
+                         "second."),
   };
   return kRoutes;
 }

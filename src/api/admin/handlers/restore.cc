@@ -132,13 +132,11 @@ Result<std::int64_t> parse_restore_time(std::string_view text) {
 }
 
 std::span<const Route> restore_routes() {
-  static constexpr RouteOptions kGated{.feature = feature::kBucketRestore};
   static constexpr std::array kRoutes{
       route<restore_bucket>(api::kRestoreBucket, Audience::operators, "predastore:RestoreBucket",
-                            "Start a job that restores a versioned bucket to an earlier time.",
-                            kGated),
+                            "Start a job that restores a versioned bucket to an earlier time."),
       route<plan_bucket_restore>(api::kPlanRestore, Audience::operators, "predastore:PlanRestore",
-                                 "List one page of the changes that a restore would make.", kGated),
+                                 "List one page of the changes that a restore would make."),
   };
   return kRoutes;
 }

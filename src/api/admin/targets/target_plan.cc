@@ -4,7 +4,6 @@
 
 #include "access/bucket/bucket_access.h"
 #include "access/rules/accounts.h"
-#include "events/delivery/brokers/broker_config.h"
 #include "events/delivery/sink.h"
 #include "events/s3_target.h"
 #include "events/target_checks.h"
@@ -65,23 +64,6 @@ Result<std::vector<std::string>> account_ids_of(const std::vector<std::string>& 
   return std::vector<std::string>(ids.begin(), ids.end());
 }
 
-bool needs_adaptive_delivery(const events::Target& target) {
-  if (target.concurrency || target.timeout_seconds) return true;
-  if (target.type != events::TargetType::amqp) return false;
-  const auto config = notify::parse_broker_config(target);
-  return config && !config->exchange_type.empty();
-}
-
-bool needs_minio_targets(const events::Target& target) {
-  if (target.type == events::TargetType::redis) return true;
-  if (target.type == events::TargetType::webhook || target.type == events::TargetType::s3)
-    return false;
-  const auto config = notify::parse_broker_config(target);
-  return config &&
-         !(config->create_topic + config->jetstream + config->durable + config->auto_delete)
-              .empty();
-}
-
 // The client libraries check certificates and their own settings. Nothing connects.
 Result<void> check_with_client(const Environment& env, const events::Target& target) {
   if (target.type == events::TargetType::s3) {
@@ -127,28 +109,14 @@ Result<events::Target> with_settings(events::Target target, const api::TargetSet
 }
 
 Task<Result<void>> TargetPlan::load(Instant deadline) {
-  PREDA_CO_CHECK(co_await meta_.require_level(feature::kChangeFeed,
-                                              "a notification or change feed setting", deadline));
   PREDA_CO_TRY(const auto targets, co_await events::kTarget.list(meta_, deadline));
   stored_.insert(targets.begin(), targets.end());
   planned_ = stored_;
-  delivery_support_ = co_await meta_.require_level(
-      feature::kAdaptiveDelivery, "a concurrency, timeout or exchange type", deadline);
-  if (!delivery_support_ && is_transient(delivery_support_.error())) co_return delivery_support_;
-  minio_support_ = co_await meta_.require_level(
-      feature::kMinioTargets, "Redis, plain NATS or an option of a topic or exchange", deadline);
-  if (!minio_support_ && is_transient(minio_support_.error())) co_return minio_support_;
   PREDA_CO_TRY(const meta::pb::FeedList list, co_await meta::fetch_feeds(meta_, deadline));
   for (const meta::pb::Feed& feed : list.feeds()) {
     for (const meta::pb::Subscription& subscription : feed.subscriptions())
       users_.push_back({subscription.target(), feed.bucket(), feed.owner()});
   }
-  s3_support_ = co_await meta_.require_level(feature::kReplication, "an s3 target", deadline);
-  if (!s3_support_ && is_transient(s3_support_.error())) co_return s3_support_;
-  s3_options_support_ = co_await meta_.require_level(
-      feature::kAdaptiveReplication, "a session token or encryption=optional", deadline);
-  if (!s3_options_support_ && is_transient(s3_options_support_.error()))
-    co_return s3_options_support_;
   PREDA_CO_TRY(const auto replications, co_await meta::fetch_replications(meta_, deadline));
   for (const meta::pb::Replication& source : replications.replications()) {
     for (const meta::pb::ReplicationDestination& each : source.destinations()) {
@@ -178,13 +146,7 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
     PREDA_TRY(target.accounts, account_ids_of(*settings.accounts, state));
   }
   if (target == before) return false;
-  if (!delivery_support_ && needs_adaptive_delivery(target)) return delivery_support_.error();
-  if (!minio_support_ && needs_minio_targets(target)) return minio_support_.error();
   PREDA_CHECK(check_users(target, state));
-  const auto address = events::parse_s3_address(target.url);
-  if (address && (address->accepts_plaintext || !target.token.empty()) && !s3_options_support_)
-    return s3_options_support_.error();
-  if (target.type == events::TargetType::s3 && !s3_support_) return s3_support_.error();
   PREDA_CHECK(check_with_client(env_, target));
   planned_[name] = std::move(target);
   return true;

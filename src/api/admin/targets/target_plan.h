@@ -21,7 +21,6 @@ class TargetPlan {
  public:
   TargetPlan(Environment env, meta::SettingsService& meta) : env_(std::move(env)), meta_(meta) {}
 
-  // Unsupported below feature::kChangeFeed.
   Task<Result<void>> load(Instant deadline);
   // Includes the planned changes. Null if the target does not exist.
   const events::Target* find(const std::string& name) const;
@@ -47,10 +46,6 @@ class TargetPlan {
   std::map<std::string, events::Target> stored_;
   std::map<std::string, events::Target> planned_;  // all targets
   std::vector<User> users_;
-  Result<void> delivery_support_;
-  Result<void> minio_support_;
-  Result<void> s3_support_;          // an error below feature::kReplication
-  Result<void> s3_options_support_;  // the same for feature::kAdaptiveReplication
 };
 
 }  // namespace predastore::admin
