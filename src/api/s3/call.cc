@@ -71,18 +71,13 @@ std::shared_ptr<const meta::Cause> Call::cause() const {
   meta::Cause made;
   if (operation.name == "PostObject") made.operation = meta::Cause::Operation::post;
   if (operation.name == "CopyObject") made.operation = meta::Cause::Operation::copy;
-  // Below this level, a cause costs a query. The cached level must not decide an event's name.
-  if (permit.state().feature_level() < feature::kChangeFeed &&
-      made.operation == meta::Cause::Operation::other)
-    return nullptr;
   made.principal =
       request.signer().is_anonymous() ? events::kAnonymousPrincipal : permit.identity().arn;
   made.address = permit.client().ip;
   made.request_id = request_id;
   // `mc mirror` recognizes its own deletions by it. Uploads omit it, to keep their commands small.
   constexpr std::size_t kUserAgentMaxBytes = 256;
-  if ((operation.name == "DeleteObject" || operation.name == "DeleteObjects") &&
-      permit.state().feature_level() >= feature::kAdaptiveDelivery)
+  if (operation.name == "DeleteObject" || operation.name == "DeleteObjects")
     made.user_agent = headers().get("user-agent").substr(0, kUserAgentMaxBytes);
   return std::make_shared<const meta::Cause>(std::move(made));
 }

@@ -378,10 +378,8 @@ Task<S3Result<Permit>> Gateway::normalize_and_decide(const AccessRequest& reques
                                                      Freshness freshness) {
   const Instant deadline = services_.env.clock.now() + options_.metadata_timeout;
   const Signer& signer = request.authenticated.signer();
-  if (signer.credential.state->is_enabled()) {
-    const Freshness of_flags = signer.is_anonymous() ? Freshness::cached : freshness;
-    PREDA_CO_TRY(targets, co_await strip_leading_slashes(authorizer_, sent, of_flags, deadline));
-  }
+  const Freshness of_flags = signer.is_anonymous() ? Freshness::cached : freshness;
+  PREDA_CO_TRY(targets, co_await strip_leading_slashes(authorizer_, sent, of_flags, deadline));
   if (targets.source && !targets.source->literal_key.empty()) {
     PREDA_CO_CHECK(co_await resolve_copy_source(services_.objects, *targets.source));
   }
@@ -392,7 +390,6 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
   const OperationInfo& operation = request.operation;
   if (operation.handler == nullptr)
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
-  if (operation.feature > permit.state().feature_level()) co_return needs_upgrade(operation.name);
   PREDA_CO_CHECK(reject_minio_extensions(request));
   if (options_.is_read_only && !operation.is_read())
     co_return S3Error{S3Code::ServiceUnavailable,

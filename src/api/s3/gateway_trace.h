@@ -47,12 +47,7 @@ struct Gateway::Trace {
     return caller.identity ? std::string_view{caller.identity->access_key_id} : std::string_view{};
   }
   std::string account_id() const { return caller.identity ? caller.identity->account.id : ""; }
-  std::string requester() const {
-    if (access_key_id().empty()) return {};
-    if (caller.state->is_enabled()) return caller.identity->arn;
-    return "arn:aws:iam::" + caller.identity->account.id + ":user/" +
-           caller.identity->access_key_id;
-  }
+  std::string requester() const { return access_key_id().empty() ? "" : caller.identity->arn; }
 };
 
 }  // namespace predastore::s3

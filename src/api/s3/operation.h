@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "env/task.h"
-#include "model/feature_level.h"
 #include "s3wire/error_table.h"
 #include "s3wire/level.h"
 
@@ -34,13 +33,7 @@ struct OperationInfo {
   std::string_view selector2{};
   std::string_view selecting_header{};  // "x-amz-copy-source"
   std::string_view parameters{};        // other query parameters, separated by spaces
-  FeatureLevel feature = feature::kBase;
 
-  constexpr OperationInfo since(FeatureLevel required) const {
-    OperationInfo row = *this;
-    row.feature = required;
-    return row;
-  }
   bool is_read() const { return method == "GET" || method == "HEAD"; }
   bool takes_version() const { return parameters.find("versionId") != std::string_view::npos; }
   // S3 does not reserve these selectors, so other operations treat them as unknown parameters.

@@ -37,10 +37,9 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "max-buckets continuation-token prefix bucket-region"},
     {"ListDirectoryBuckets", nullptr, "s3:ListAllMyBuckets", "GET", service,
      "max-directory-buckets"},
-    OperationInfo{"ReadForStandby", read_for_standby, "predastore:ReadForStandby", "GET", service,
-                  "predastore-standby", "", "",
-                  "after unless buckets bucket incarnation era sequence since position"}
-        .since(feature::kStandby),
+    {"ReadForStandby", read_for_standby, "predastore:ReadForStandby", "GET", service,
+     "predastore-standby", "", "",
+     "after unless buckets bucket incarnation era sequence since position"},
 
     // Buckets.
     {"CreateBucket", create_bucket, "s3:CreateBucket", "PUT", bucket},
@@ -65,8 +64,7 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"PutBucketAccelerateConfiguration", put_setting, "s3:PutAccelerateConfiguration", "PUT",
      bucket, "accelerate"},
     {"GetBucketAcl", get_bucket_acl, "s3:GetBucketAcl", "GET", bucket, "acl"},
-    OperationInfo{"PutBucketAcl", put_bucket_acl, "s3:PutBucketAcl", "PUT", bucket, "acl"}.since(
-        feature::kAccessControl),
+    {"PutBucketAcl", put_bucket_acl, "s3:PutBucketAcl", "PUT", bucket, "acl"},
     {"ListBucketAnalyticsConfigurations", get_unset_setting, "s3:GetAnalyticsConfiguration", "GET",
      bucket, "analytics"},
     {"GetBucketAnalyticsConfiguration", get_unset_setting, "s3:GetAnalyticsConfiguration", "GET",
@@ -84,12 +82,10 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"DeleteBucketCors", delete_setting, "s3:PutBucketCORS", "DELETE", bucket, "cors"},
     {"GetBucketEncryption", get_bucket_encryption, "s3:GetEncryptionConfiguration", "GET", bucket,
      "encryption"},
-    OperationInfo{"PutBucketEncryption", put_bucket_encryption, "s3:PutEncryptionConfiguration",
-                  "PUT", bucket, "encryption"}
-        .since(feature::kEncryption),
-    OperationInfo{"DeleteBucketEncryption", delete_bucket_encryption,
-                  "s3:PutEncryptionConfiguration", "DELETE", bucket, "encryption"}
-        .since(feature::kEncryption),
+    {"PutBucketEncryption", put_bucket_encryption, "s3:PutEncryptionConfiguration", "PUT", bucket,
+     "encryption"},
+    {"DeleteBucketEncryption", delete_bucket_encryption, "s3:PutEncryptionConfiguration", "DELETE",
+     bucket, "encryption"},
     {"ListBucketIntelligentTieringConfigurations", get_unset_setting,
      "s3:GetIntelligentTieringConfiguration", "GET", bucket, "intelligent-tiering"},
     {"GetBucketIntelligentTieringConfiguration", get_unset_setting,
@@ -108,12 +104,10 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      bucket, "inventory", "id"},
     {"GetBucketLifecycleConfiguration", get_bucket_lifecycle, "s3:GetLifecycleConfiguration", "GET",
      bucket, "lifecycle"},
-    OperationInfo{"PutBucketLifecycleConfiguration", put_bucket_lifecycle,
-                  "s3:PutLifecycleConfiguration", "PUT", bucket, "lifecycle"}
-        .since(feature::kLifecycle),
-    OperationInfo{"DeleteBucketLifecycle", delete_bucket_lifecycle, "s3:PutLifecycleConfiguration",
-                  "DELETE", bucket, "lifecycle"}
-        .since(feature::kLifecycle),
+    {"PutBucketLifecycleConfiguration", put_bucket_lifecycle, "s3:PutLifecycleConfiguration", "PUT",
+     bucket, "lifecycle"},
+    {"DeleteBucketLifecycle", delete_bucket_lifecycle, "s3:PutLifecycleConfiguration", "DELETE",
+     bucket, "lifecycle"},
     {"GetBucketLogging", get_setting, "s3:GetBucketLogging", "GET", bucket, "logging"},
     {"PutBucketLogging", put_setting, "s3:PutBucketLogging", "PUT", bucket, "logging"},
     {"CreateBucketMetadataConfiguration", nullptr, "s3:CreateBucketMetadataTableConfiguration",
@@ -145,14 +139,12 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "metrics", "id"},
     {"GetBucketNotificationConfiguration", get_bucket_notification, "s3:GetBucketNotification",
      "GET", bucket, "notification"},
-    OperationInfo{"PutBucketNotificationConfiguration", put_bucket_notification,
-                  "s3:PutBucketNotification", "PUT", bucket, "notification"}
-        .since(feature::kChangeFeed),
+    {"PutBucketNotificationConfiguration", put_bucket_notification, "s3:PutBucketNotification",
+     "PUT", bucket, "notification"},
     {"GetObjectLockConfiguration", get_object_lock_configuration,
      "s3:GetBucketObjectLockConfiguration", "GET", bucket, "object-lock"},
-    OperationInfo{"PutObjectLockConfiguration", put_object_lock_configuration,
-                  "s3:PutBucketObjectLockConfiguration", "PUT", bucket, "object-lock"}
-        .since(feature::kObjectLock),
+    {"PutObjectLockConfiguration", put_object_lock_configuration,
+     "s3:PutBucketObjectLockConfiguration", "PUT", bucket, "object-lock"},
     {"GetBucketOwnershipControls", get_setting, "s3:GetBucketOwnershipControls", "GET", bucket,
      "ownershipControls"},
     {"PutBucketOwnershipControls", put_setting, "s3:PutBucketOwnershipControls", "PUT", bucket,
@@ -160,30 +152,22 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"DeleteBucketOwnershipControls", delete_setting, "s3:PutBucketOwnershipControls", "DELETE",
      bucket, "ownershipControls"},
     {"GetBucketPolicy", get_bucket_policy, "s3:GetBucketPolicy", "GET", bucket, "policy"},
-    OperationInfo{"PutBucketPolicy", put_bucket_policy, "s3:PutBucketPolicy", "PUT", bucket,
-                  "policy"}
-        .since(feature::kAccessControl),
-    OperationInfo{"DeleteBucketPolicy", delete_setting, "s3:DeleteBucketPolicy", "DELETE", bucket,
-                  "policy"}
-        .since(feature::kAccessControl),
+    {"PutBucketPolicy", put_bucket_policy, "s3:PutBucketPolicy", "PUT", bucket, "policy"},
+    {"DeleteBucketPolicy", delete_setting, "s3:DeleteBucketPolicy", "DELETE", bucket, "policy"},
     {"GetBucketPolicyStatus", get_bucket_policy_status, "s3:GetBucketPolicyStatus", "GET", bucket,
      "policyStatus"},
     {"GetPublicAccessBlock", get_setting, "s3:GetBucketPublicAccessBlock", "GET", bucket,
      "publicAccessBlock"},
-    OperationInfo{"PutPublicAccessBlock", put_setting, "s3:PutBucketPublicAccessBlock", "PUT",
-                  bucket, "publicAccessBlock"}
-        .since(feature::kAccessControl),
-    OperationInfo{"DeletePublicAccessBlock", delete_setting, "s3:PutBucketPublicAccessBlock",
-                  "DELETE", bucket, "publicAccessBlock"}
-        .since(feature::kAccessControl),
+    {"PutPublicAccessBlock", put_setting, "s3:PutBucketPublicAccessBlock", "PUT", bucket,
+     "publicAccessBlock"},
+    {"DeletePublicAccessBlock", delete_setting, "s3:PutBucketPublicAccessBlock", "DELETE", bucket,
+     "publicAccessBlock"},
     {"GetBucketReplication", get_bucket_replication, "s3:GetReplicationConfiguration", "GET",
      bucket, "replication"},
-    OperationInfo{"PutBucketReplication", put_bucket_replication, "s3:PutReplicationConfiguration",
-                  "PUT", bucket, "replication"}
-        .since(feature::kReplication),
-    OperationInfo{"DeleteBucketReplication", delete_bucket_replication,
-                  "s3:PutReplicationConfiguration", "DELETE", bucket, "replication"}
-        .since(feature::kReplication),
+    {"PutBucketReplication", put_bucket_replication, "s3:PutReplicationConfiguration", "PUT",
+     bucket, "replication"},
+    {"DeleteBucketReplication", delete_bucket_replication, "s3:PutReplicationConfiguration",
+     "DELETE", bucket, "replication"},
     {"GetBucketRequestPayment", get_setting, "s3:GetBucketRequestPayment", "GET", bucket,
      "requestPayment"},
     {"PutBucketRequestPayment", put_setting, "s3:PutBucketRequestPayment", "PUT", bucket,
@@ -193,22 +177,18 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"DeleteBucketTagging", delete_setting, "s3:PutBucketTagging", "DELETE", bucket, "tagging"},
     {"GetBucketVersioning", get_bucket_versioning, "s3:GetBucketVersioning", "GET", bucket,
      "versioning"},
-    OperationInfo{"PutBucketVersioning", put_bucket_versioning, "s3:PutBucketVersioning", "PUT",
-                  bucket, "versioning"}
-        .since(feature::kVersioning),
+    {"PutBucketVersioning", put_bucket_versioning, "s3:PutBucketVersioning", "PUT", bucket,
+     "versioning"},
     {"GetBucketWebsite", get_setting, "s3:GetBucketWebsite", "GET", bucket, "website"},
     {"PutBucketWebsite", put_setting, "s3:PutBucketWebsite", "PUT", bucket, "website"},
     {"DeleteBucketWebsite", delete_setting, "s3:DeleteBucketWebsite", "DELETE", bucket, "website"},
     {"PreflightBucket", nullptr, "", "OPTIONS", bucket},
 
     // Change feeds. They follow the other rows of buckets, whose selectors take precedence.
-    OperationInfo{"ListChanges", list_changes, "predastore:ListChanges", "GET", bucket, "changes",
-                  "", "", "token wait prefix max-changes"}
-        .since(feature::kChangeFeed),
-    OperationInfo{"ListenBucketNotification", listen_bucket_notification,
-                  "s3:ListenBucketNotification", "GET", bucket, "events", "", "",
-                  "prefix suffix ping"}
-        .since(feature::kChangeFeed),
+    {"ListChanges", list_changes, "predastore:ListChanges", "GET", bucket, "changes", "", "",
+     "token wait prefix max-changes"},
+    {"ListenBucketNotification", listen_bucket_notification, "s3:ListenBucketNotification", "GET",
+     bucket, "events", "", "", "prefix suffix ping"},
 
     // Objects.
     {"PutObject", put_object, "s3:PutObject", "PUT", object},
@@ -236,21 +216,17 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"DeleteObjectAnnotation", nullptr, "s3:DeleteObjectAnnotation", "DELETE", object, "annotation",
      "", "", "annotationName versionId"},
     {"GetObjectAcl", get_object_acl, "s3:GetObjectAcl", "GET", object, "acl", "", "", "versionId"},
-    OperationInfo{"PutObjectAcl", put_object_acl, "s3:PutObjectAcl", "PUT", object, "acl", "", "",
-                  "versionId"}
-        .since(feature::kAccessControl),
+    {"PutObjectAcl", put_object_acl, "s3:PutObjectAcl", "PUT", object, "acl", "", "", "versionId"},
     {"GetObjectAttributes", get_object_attributes, "s3:GetObject", "GET", object, "attributes", "",
      "", "versionId"},
     {"GetObjectLegalHold", get_object_legal_hold, "s3:GetObjectLegalHold", "GET", object,
      "legal-hold", "", "", "versionId"},
-    OperationInfo{"PutObjectLegalHold", put_object_legal_hold, "s3:PutObjectLegalHold", "PUT",
-                  object, "legal-hold", "", "", "versionId"}
-        .since(feature::kObjectLock),
+    {"PutObjectLegalHold", put_object_legal_hold, "s3:PutObjectLegalHold", "PUT", object,
+     "legal-hold", "", "", "versionId"},
     {"GetObjectRetention", get_object_retention, "s3:GetObjectRetention", "GET", object,
      "retention", "", "", "versionId"},
-    OperationInfo{"PutObjectRetention", put_object_retention, "s3:PutObjectRetention", "PUT",
-                  object, "retention", "", "", "versionId"}
-        .since(feature::kObjectLock),
+    {"PutObjectRetention", put_object_retention, "s3:PutObjectRetention", "PUT", object,
+     "retention", "", "", "versionId"},
     {"GetObjectTagging", get_object_tagging, "s3:GetObjectTagging", "GET", object, "tagging", "",
      "", "versionId"},
     {"PutObjectTagging", put_object_tagging, "s3:PutObjectTagging", "PUT", object, "tagging", "",
@@ -271,15 +247,12 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"TagResource", tag_resource, "s3:TagResource", "POST", control},
     {"UntagResource", untag_resource, "s3:UntagResource", "DELETE", control, "", "", "",
      kTagKeysParameter},
-    OperationInfo{"GetAccountPublicAccessBlock", get_account_access_block,
-                  "s3:GetAccountPublicAccessBlock", "GET", account}
-        .since(feature::kAccessControl),
-    OperationInfo{"PutAccountPublicAccessBlock", put_account_access_block,
-                  "s3:PutAccountPublicAccessBlock", "PUT", account}
-        .since(feature::kAccessControl),
-    OperationInfo{"DeleteAccountPublicAccessBlock", delete_account_access_block,
-                  "s3:PutAccountPublicAccessBlock", "DELETE", account}
-        .since(feature::kAccessControl),
+    {"GetAccountPublicAccessBlock", get_account_access_block, "s3:GetAccountPublicAccessBlock",
+     "GET", account},
+    {"PutAccountPublicAccessBlock", put_account_access_block, "s3:PutAccountPublicAccessBlock",
+     "PUT", account},
+    {"DeleteAccountPublicAccessBlock", delete_account_access_block,
+     "s3:PutAccountPublicAccessBlock", "DELETE", account},
 });
 
 }  // namespace

@@ -219,12 +219,4 @@ S3Error missing_object_lock() {
   return S3Error{InvalidRequest, "Bucket is missing Object Lock Configuration"};
 }
 
-S3Error needs_upgrade(std::string_view feature_name) {
-  return S3Error{NotImplemented,
-                 std::string(feature_name) +
-                     " requires a higher feature level. Upgrade all nodes, then run `predastore "
-                     "cluster set --upgrade now`."}
-      .with("Header", std::string(feature_name));
-}
-
 }  // namespace predastore::s3

@@ -158,8 +158,6 @@ S3Error invalid_argument(std::string message, std::string_view name, std::string
 // AWS's message, followed by `problem`, which names the element.
 S3Error malformed_xml(std::string_view problem);
 S3Error missing_object_lock();
-// For a feature above the level of the cluster.
-S3Error needs_upgrade(std::string_view feature_name);
 
 template <class T>
 using S3Result = Result<T, S3Error>;

@@ -356,7 +356,7 @@ struct Authenticator::Impl {
   Task<Result<ClaimRules>> cluster_claim_rules(Instant deadline) {
     PREDA_CO_TRY(const auto state, co_await credentials.state(deadline));
     ClaimRules rules = claim_rules();
-    rules.accepts_unsigned_acl = state->is_enabled() && state->options().has_minio_profile;
+    rules.accepts_unsigned_acl = state->options().has_minio_profile;
     rules.accepts_any_region = rules.accepts_unsigned_acl || options.accepts_any_region;
     co_return rules;
   }
@@ -365,7 +365,6 @@ struct Authenticator::Impl {
     static const auto kAnonymous = std::make_shared<const access::Identity>();
     const auto state = co_await credentials.state(deadline);
     if (!state) co_return metadata_unavailable(state.error());
-    if (!(*state)->is_enabled()) co_return refuse(AuthErrorKind::AccessDenied, "Access Denied");
     Signer signer{{access::Credential::Status::valid, kAnonymous, *state}};
     co_return signer;
   }
@@ -475,7 +474,7 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
   if (std::holds_alternative<AuthError>(mode) && head.headers.count("x-amz-content-sha256") == 0) {
     const auto state = co_await impl_->credentials.state(deadline);
     if (!state) co_return metadata_unavailable(state.error());
-    if ((*state)->is_enabled() && (*state)->options().has_minio_profile) mode = empty_payload();
+    if ((*state)->options().has_minio_profile) mode = empty_payload();
   }
   if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
   const Payload payload = std::get<Payload>(std::move(mode));

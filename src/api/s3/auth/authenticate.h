@@ -41,8 +41,7 @@ struct Signer {
   std::string service{};              // of an IAM or STS request
 
   bool has_minio_profile() const {
-    return credential.state != nullptr && credential.state->is_enabled() &&
-           credential.state->options().has_minio_profile;
+    return credential.state != nullptr && credential.state->options().has_minio_profile;
   }
   bool is_anonymous() const { return place == Place::none; }
 };
@@ -86,8 +85,8 @@ struct CredentialSource {
   std::function<Task<Result<access::AccessStatePtr>>(Instant deadline)> state;
 };
 
-// Verifies Signature Version 4 and 2 in headers, queries and forms. Version 4a is rejected, and so
-// are anonymous requests below feature::kAccessControl. Used on one loop.
+// Verifies Signature Version 4 and 2 in headers, queries and forms. Version 4a is rejected.
+// Used on one loop.
 class Authenticator {
  public:
   Authenticator(Environment env, CredentialSource credentials, AuthOptions options);

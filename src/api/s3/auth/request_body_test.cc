@@ -218,9 +218,9 @@ TEST_F(AuthTest, a_connection_that_fails_in_the_body_says_what_it_was) {
 
 TEST_F(AuthTest, continue_is_sent_by_the_first_read_of_an_authenticated_body) {
   FakeExchange refused;
-  refused.head = request("PUT", "/b/k", {{"Host", "x"}});
+  refused.head = request("PUT", "/b/k", {{"Host", "x"}, {"Authorization", "Bearer x"}});
   refused.is_waiting = true;
-  EXPECT_EQ(judge(refused).code(), "AccessDenied");
+  EXPECT_EQ(judge(refused).code(), "InvalidArgument");
   EXPECT_EQ(refused.continues_sent, 0);
   FakeExchange admitted;
   admitted.head = request("PUT", "/b/k", {});

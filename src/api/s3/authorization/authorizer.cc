@@ -46,7 +46,7 @@ Task<S3Result<Permit>> Authorizer::decide(const AccessRequest& request, Freshnes
     buckets_.invalidate_standby_buckets();
   }
   const std::string& name = request.targets.address.bucket;
-  if (!permit.state().is_enabled() || name.empty() || request.has_action("s3:CreateBucket")) {
+  if (name.empty() || request.has_action("s3:CreateBucket")) {
     permit.source_bucket_ = permit.bucket_ = default_bucket(name, permit.identity());
     permit.is_confirmed_ = true;
   } else {
@@ -137,7 +137,6 @@ Task<Result<void>> Authorizer::approve_commit(Permit& permit, ObjectRecord& reco
 
 Task<S3Result<void>> Authorizer::approve_document(Permit& permit, Buffer document,
                                                   Instant deadline) {
-  if (!permit.state().is_enabled()) co_return S3Result<void>{};
   permit.facts_.document.value = std::move(document);
   co_return co_await renew(permit, permit.bucket().incarnation, deadline);
 }
@@ -145,7 +144,6 @@ Task<S3Result<void>> Authorizer::approve_document(Permit& permit, Buffer documen
 // `incarnation` is zero for an operation without an existing bucket.
 Task<S3Result<void>> Authorizer::renew(Permit& permit, Incarnation incarnation, Instant deadline) {
   PREDA_CO_TRY(const auto state, as_s3(co_await identities_.state(deadline)));
-  if (!state->is_enabled()) co_return S3Result<void>{};
   access::BucketAccessPtr bucket = permit.bucket_;
   if (incarnation.value() != 0) {
     bucket = buckets_.get(permit.bucket().name).value_or(nullptr);
@@ -195,7 +193,6 @@ Task<S3Result<access::BucketAccessPtr>> Authorizer::find_bucket(std::string name
 
 std::string Authorizer::known_owner(const std::string& bucket) const {
   if (last_state_ == nullptr) return {};
-  if (!last_state_->is_enabled()) return last_state_->first_account().canonical_id;
   const access::BucketAccessPtr known = buckets_.last_known(bucket);
   if (known == nullptr) return {};
   return Owner::of_account(*last_state_, known->account(*last_state_)).id;

@@ -407,26 +407,5 @@ TEST_F(Authorization, no_request_is_served_before_the_settings_are_known) {
   restart({});
 }
 
-class BeforeAccessControl : public testing::GatewayTest {
- protected:
-  BeforeAccessControl() { meta_options_.feature_level = FeatureLevel::sixth; }
-};
-
-TEST_F(BeforeAccessControl, keys_may_do_everything_and_nothing_can_be_granted) {
-  const http::Headers acl{{"x-amz-acl", "public-read"}};
-  EXPECT_EQ(code("PUT", "/bucket", acl), "400 AccessControlListNotSupported");
-  ASSERT_EQ(code("PUT", "/bucket", {{"x-amz-object-ownership", "ObjectWriter"}}), "200 ");
-  put("/bucket/key", "body");
-  EXPECT_EQ(code("PUT", "/bucket/key", acl, "x"), "400 AccessControlListNotSupported");
-  for (const std::string target : {"?policy", "?acl", "/key?acl", "?publicAccessBlock"})
-    EXPECT_EQ(code("PUT", "/bucket" + target), "501 NotImplemented");
-  EXPECT_EQ(code("GET", "/bucket?policyStatus"), "404 NoSuchBucketPolicy");
-  EXPECT_EQ(code("GET", "/missing?acl"), "404 NoSuchBucket");
-  EXPECT_EQ(send("GET", "/bucket/key?acl").at("Owner/ID"),
-            testing::sha256_hex("predastore account root"));
-  EXPECT_EQ(send_as_it_is({"GET", "/missing", 1, {{"Host", "h"}}}, "").status, 403U);
-  EXPECT_EQ(code("DELETE", "/bucket/key"), "204 ");
-}
-
 }  // namespace
 }  // namespace predastore::s3

@@ -153,7 +153,7 @@ S3Result<void> Permit::check_new_object() {
     PREDA_CHECK(require({"s3:PutObjectLegalHold", *bucket_, object_key()}));
   }
   ownership_.clear();
-  if (request_.operation.selector == "uploads" && state_->is_enabled()) {
+  if (request_.operation.selector == "uploads") {
     for (const http::Header& header : headers.entries()) {
       if (is_acl_header(header.name))
         ownership_[access::kUploadAclPrefix + http::to_lower(header.name)] = header.value;
@@ -183,7 +183,6 @@ S3Result<void> Permit::check_new_acl() {
 }
 
 S3Result<void> Permit::check_new_bucket() {
-  if (!state_->is_enabled()) return check_without_acls(request_.headers());
   const bool ignores_acl = has_minio_profile() && !state_->options().are_new_buckets_open &&
                            request_.headers().find("x-amz-object-ownership") == nullptr &&
                            has_only_public_canned_acl(request_.headers());
@@ -228,7 +227,6 @@ Decision Permit::decide(BucketAction action, const ActionScope& scope) {
 }
 
 S3Result<void> Permit::require(const BucketAction& action, const ActionScope& scope) {
-  if (!state_->is_enabled()) return {};
   const Decision decision = decide(action, scope);
   const std::string_view name = action_in(scope, action.action);
   if (request_.checks != nullptr) {
@@ -313,7 +311,6 @@ S3Result<void> Permit::require_replication(std::string_view target, const std::s
 // In an upgraded cluster, the keys of existing targets may lack s3:ReplicateObject. Reading and
 // listing suffice there, because no sender works without them.
 S3Result<void> Permit::require_sender(bool is_strict) {
-  if (!state_->is_enabled()) return {};
   const BucketAction replicate{"s3:ReplicateObject", *bucket_, object_key()};
   if (is_strict) return require(replicate);
   const Decision::Reason reason = decide(replicate, {}).reason;
@@ -326,8 +323,7 @@ S3Result<void> Permit::require_sender(bool is_strict) {
 }
 
 bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {
-  return !state_->is_enabled() ||
-         decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
+  return decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();
 }
 
 // A key for one prefix, or only for uploads, cannot list the top level of its bucket, but may
@@ -346,13 +342,11 @@ S3Result<void> Permit::check_empty_bucket_list() {
 }
 
 bool Permit::may_read(std::string_view action) {
-  return !state_->is_enabled() ||
-         decide({action, *bucket_, object_key()}, object_scope()).is_allowed();
+  return decide({action, *bucket_, object_key()}, object_scope()).is_allowed();
 }
 
 bool Permit::may_read_listed(std::string_view action, std::string_view key,
                              const ObjectRecord& record, std::string_view version) {
-  if (!state_->is_enabled()) return true;
   // The listing's s3:prefix must not satisfy a condition that a read would fail.
   const Query no_query;
   const AccessRequest read{request_.operation, request_.targets,       no_query,
@@ -381,7 +375,7 @@ ActionScope Permit::object_scope() {
 }
 
 S3Result<void> Permit::confirm(Incarnation incarnation) {
-  if (state_->is_enabled() && incarnation != bucket_->incarnation) return S3Code::NoSuchBucket;
+  if (incarnation != bucket_->incarnation) return S3Code::NoSuchBucket;
   is_confirmed_ = true;
   return {};
 }
@@ -392,7 +386,7 @@ S3Result<void> Permit::confirm(const ObjectRecord& object) {
 }
 
 S3Result<void> Permit::confirm_source(const ObjectRecord& source) {
-  if (state_->is_enabled() && source.incarnation != source_bucket_->incarnation)
+  if (source.incarnation != source_bucket_->incarnation)
     return about_source(S3Code::NoSuchBucket, *request_.targets.source);
   return reevaluate(facts_.source, source);
 }

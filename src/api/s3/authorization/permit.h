@@ -11,7 +11,7 @@
 namespace predastore::s3 {
 
 // Proof that a request may run its operation on one incarnation of its bucket. Only an Authorizer
-// creates one. Below feature::kAccessControl, a permit allows everything.
+// creates one.
 class Permit {
  public:
   const AccessRequest& request() const { return request_; }

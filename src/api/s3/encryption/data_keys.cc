@@ -16,8 +16,7 @@ S3Error from_key_error(const Error& error, std::string_view key_id) {
   S3Error translation = to_s3_error(make_error(ErrorCode::Unavailable, error.detail));
   if (error.code == ErrorCode::Unsupported) {
     translation = S3Error{S3Code::NotImplemented,
-                          "SSE-S3 and SSE-KMS require a master key. Finish the upgrade of all "
-                          "nodes, then run `predastore kms init`."}
+                          "SSE-S3 and SSE-KMS require a master key. Run `predastore kms init`."}
                       .with("Header", kEncryptionHeader);
   }
   translation.log_detail = error.to_string();
@@ -114,8 +113,6 @@ Task<S3Result<object::NewEncryption>> new_encryption(Call& call) {
   PREDA_CO_TRY(const meta::WriteContext context, co_await find_write_context(call));
   if (requested.mode == EncryptionMode::sse_c) {
     PREDA_CO_CHECK(require_secure_transport(call));
-    if (call.permit.state().feature_level() < feature::kEncryption)
-      co_return needs_upgrade("SSE-C");
     if (context.bucket.encryption.blocked == BlockedEncryption::sse_c) {
       co_return S3Error{S3Code::AccessDenied,
                         "This bucket has blocked upload requests that specify Server Side "

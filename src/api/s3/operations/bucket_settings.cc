@@ -11,7 +11,6 @@ namespace {
 
 // The access log writes without a decision, so the caller must be able to write there.
 Task<S3Result<void>> check_log_access(Call& call, LogTarget target) {
-  if (!call.permit.state().is_enabled()) co_return S3Result<void>{};
   PREDA_CO_TRY(const auto bucket, co_await call.authorizer.find_bucket(
                                       target.bucket, Freshness::current, call.deadline()));
   if (bucket->account(call.permit.state()) != call.permit.bucket_account()) {

@@ -31,9 +31,7 @@ Task<S3Result<Reply>> put_bucket_versioning(Call& call) {
             " configuration is present on this bucket, so the versioning state cannot be changed."};
   }
   PREDA_CO_CHECK(as_s3(std::move(changed)));
-  if (!sets_mfa_delete(document.text()) ||
-      call.permit.state().feature_level() < feature::kMfaDeleteElement)
-    co_return Reply{};
+  if (!sets_mfa_delete(document.text())) co_return Reply{};
   meta::BucketDocumentChange change{call.bucket(), kMfaDeleteDocument, "Disabled", std::nullopt};
   PREDA_CO_CHECK(
       as_s3(co_await call.buckets().set_bucket_document(std::move(change), call.write_deadline())));

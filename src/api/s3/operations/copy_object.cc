@@ -162,9 +162,10 @@ class ObjectCopy {
       put.user_metadata = headers_.user_metadata;
       put.precondition = condition_.precondition();
       put.lock = lock_;
-      const auto step = is_guarded_ ? &ObjectCopy::write_if_unchanged : &ObjectCopy::write;
-      auto writing = (this->*step)(std::move(put));
-      Result<ObjectRecord> stored = co_await std::move(writing);
+      if (is_guarded_)
+        put.precondition.source = meta::ExpectedVersion{call_.targets.source->version_id,
+                                                        meta::guard_digest(reader_->record())};
+      Result<ObjectRecord> stored = co_await write(std::move(put));
       if (stored) co_return *std::move(stored);
       if (reason_of(stored) != Reason::version_changed ||
           attempt >= self_copy_attempts_max(reader_->record()))
@@ -185,39 +186,6 @@ class ObjectCopy {
     co_return stored;
   }
 
-  Task<Result<ObjectRecord>> write_if_unchanged(object::PutRequest put) {
-    const ObjectRecord& record = reader_->record();
-    expected_ = {call_.targets.source->version_id, meta::guard_digest(record)};
-    PREDA_CO_TRY(const bool has_guards, co_await call_.objects().metadata().has_reached(
-                                            feature::kVersionGuards, call_.deadline()));
-    if (has_guards) {
-      put.precondition.source = expected_;
-      co_return co_await write(std::move(put));
-    }
-    // Older replicas compare only the ETag of the current version. A second lookup just before the
-    // commit detects other changes.
-    put.approve = [this, approve = std::move(put.approve)](ObjectRecord& copy) {
-      return look_up_again(approve(copy));
-    };
-    const bool may_be_noncurrent = !expected_.version_id.empty() && !record.version_id.empty();
-    if (may_be_noncurrent) co_return co_await write(std::move(put));
-    PREDA_CO_CHECK(meta::check_precondition(record, put.precondition));
-    put.precondition.if_match = record.etag;
-    Result<ObjectRecord> stored = co_await write(std::move(put));
-    if (reason_of(stored) == Reason::if_match || reason_of(stored) == Reason::no_key)
-      co_return make_error(Reason::version_changed);
-    co_return stored;
-  }
-
-  Task<Result<void>> look_up_again(Task<Result<void>> approval) {
-    PREDA_CO_CHECK(co_await std::move(approval));
-    object::ObjectName name{call_.bucket(), call_.key(), expected_.version_id};
-    const auto found = co_await call_.objects().find(std::move(name), object::PartList::omitted);
-    if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
-    if (found && meta::guard_digest(*found) == expected_.digest) co_return Result<void>{};
-    co_return make_error(Reason::version_changed);
-  }
-
   Call& call_;
   bool is_guarded_;
   bool is_replaced_ = false;
@@ -229,7 +197,6 @@ class ObjectCopy {
   // Of the current attempt.
   std::unique_ptr<object::ObjectReader> reader_;
   ObjectHeaders headers_;
-  meta::ExpectedVersion expected_;
 };
 
 }  // namespace

@@ -66,7 +66,6 @@ S3Result<meta::BucketDocuments> settings_of(const Call& call, const Tags& tags) 
 // Returns the ACL document, which is empty for a private bucket. BucketAlreadyExists if another
 // account has the name.
 Task<S3Result<std::string>> fetch_existing_acl(Call& call) {
-  if (!call.permit.state().is_enabled()) co_return std::string{};
   const auto found =
       co_await call.authorizer.find_bucket(call.bucket(), Freshness::current, call.deadline());
   if (!found && found.error().code == S3Code::NoSuchBucket) co_return S3Code::OperationAborted;
@@ -94,8 +93,6 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
       kCustomerKeyHeaders.are_in(call.headers()))
     co_return S3Error{S3Code::NotImplemented}.with("Header", kEncryptionHeader);
   PREDA_CO_TRY(const bool has_object_lock, parse_bucket_lock_header(call.headers()));
-  if (has_object_lock && call.permit.state().feature_level() < feature::kObjectLock)
-    co_return needs_upgrade(kBucketLockHeader);
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const CreateBucketDocument wanted, parse_create_bucket(document.text()));
   if (!call.permit.has_minio_profile() && !call.accepts_any_region) {

@@ -14,9 +14,8 @@ Task<S3Result<void>> add_timeline_headers(Call& call, http::Headers& headers) {
   meta::pb::ListOrigins query;
   query.set_after("~");  // lists no bucket
   query.set_known_position(std::string{call.headers().get(kTimelineHeader)});
-  auto fetched = co_await call.buckets().fetch(std::move(query), call.deadline());
-  if (!fetched && fetched.error().code == ErrorCode::Unsupported) co_return S3Result<void>{};
-  PREDA_CO_TRY(const meta::pb::OriginPage page, as_s3(std::move(fetched)));
+  PREDA_CO_TRY(const meta::pb::OriginPage page,
+               as_s3(co_await call.buckets().fetch(std::move(query), call.deadline())));
   // The position counts the writes of all tenants, so only a caller that can send replicas gets it.
   const bool may_send = call.permit.may_read_listed("s3:PutObject", "*", ObjectRecord{}, "");
   if (may_send && !page.position().empty()) headers.add(kTimelineHeader, page.position());

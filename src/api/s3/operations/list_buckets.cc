@@ -23,9 +23,7 @@ Task<S3Result<std::vector<BucketRecord>>> visible_buckets(Call& call, BucketList
     for (BucketRecord& bucket : page.buckets) {
       query.after = bucket.name;
       if (permit.identity().is_mirrored && !bucket.is_standby) continue;
-      if (permit.state().is_enabled() &&
-          access::owning_account(permit.state(), bucket.owner) != permit.bucket_account())
-        continue;
+      if (access::owning_account(permit.state(), bucket.owner) != permit.bucket_account()) continue;
       if (permit.filters_buckets()) {
         const auto found =
             co_await call.authorizer.find_bucket(bucket.name, Freshness::cached, deadline);

@@ -16,11 +16,6 @@ constexpr int kTaggingAttemptsMax = 10;
 // version must still be current: a copy onto itself may have added one with the previous tags.
 Task<S3Result<Reply>> store_version_tags(Call& call, std::string tagging, Reply reply) {
   meta::ObjectService& metadata = call.objects().metadata();
-  bool requires_current = false;
-  if (call.targets.version_id.empty()) {
-    PREDA_CO_TRY(requires_current,
-                 as_s3(co_await metadata.has_reached(feature::kVersionGuards, call.deadline())));
-  }
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(const ObjectRecord record, co_await find_object(call));
     meta::pb::SetTagging command;
@@ -28,7 +23,7 @@ Task<S3Result<Reply>> store_version_tags(Call& call, std::string tagging, Reply 
     command.set_key(call.key());
     command.set_tagging(tagging);
     command.set_version_id(record.version_id);
-    command.set_requires_current(requires_current);
+    command.set_requires_current(call.targets.version_id.empty());
     const Result<void> stored = co_await metadata.submit(std::move(command), call.event_deadline());
     if (reason_of(stored) == Reason::version_changed && attempt < kTaggingAttemptsMax) continue;
     PREDA_CO_CHECK(as_s3(stored));

@@ -1,6 +1,4 @@
 // Requests that read a version and then commit to its key, while another client changes that key.
-#include <tuple>
-
 #include "base/text.h"
 #include "s3/testing/gateway_fixture.h"
 #include "s3wire/tagging.h"
@@ -9,7 +7,7 @@ namespace predastore::s3 {
 namespace {
 
 class SelfCopyRace : public testing::GatewayTest,
-                     public ::testing::WithParamInterface<std::tuple<FeatureLevel, std::string>> {
+                     public ::testing::WithParamInterface<std::string> {
  protected:
   struct Rival {
     std::string method;
@@ -19,14 +17,12 @@ class SelfCopyRace : public testing::GatewayTest,
   };
 
   void SetUp() override {
-    meta_options_.feature_level = std::get<0>(GetParam());
     GatewayTest::SetUp();
     make_bucket();
     if (versioning() != "Off") set_versioning(versioning());
     put("/bucket/key", "old");
   }
-  static std::string versioning() { return std::get<1>(GetParam()); }
-  static bool has_guards() { return std::get<0>(GetParam()) >= feature::kVersionGuards; }
+  static std::string versioning() { return GetParam(); }
   void set_versioning(const std::string& status) {
     ASSERT_EQ(
         code("PUT", "/bucket?versioning", {},
@@ -34,15 +30,14 @@ class SelfCopyRace : public testing::GatewayTest,
         "200 ");
   }
 
-  // Completes the rival's request in `count` calls of the hook, after `skipped` calls.
-  void race(std::function<Task<void>()>& hook, Rival rival, int count = 1, int skipped = 0) {
+  // Completes the rival's request in the next `count` calls of the hook.
+  void race(std::function<Task<void>()>& hook, Rival rival, int count = 1) {
     rival_ = std::move(rival);
     races_left_ = count;
-    skips_left_ = skipped;
     hook = [this] { return send_rival(); };
   }
   Task<void> send_rival() {
-    if (is_racing_ || races_left_ == 0 || skips_left_-- > 0) co_return;
+    if (is_racing_ || races_left_ == 0) co_return;
     is_racing_ = true;
     http::RequestHead head;
     head.method = rival_.method;
@@ -75,7 +70,6 @@ class SelfCopyRace : public testing::GatewayTest,
 
  private:
   Rival rival_;
-  int skips_left_ = 0;
   bool is_racing_ = false;
 };
 
@@ -98,13 +92,12 @@ TEST_P(SelfCopyRace, fails_after_a_concurrent_delete) {
   EXPECT_EQ(current().status, 404U);
 }
 
-TEST_P(SelfCopyRace, detects_a_write_after_its_last_lookup) {
-  const int earlier_lookups = has_guards() ? 0 : 1;
-  race(objects_->after_lookup, overwrite_, 1, earlier_lookups);
+TEST_P(SelfCopyRace, detects_a_write_after_its_lookup) {
+  race(objects_->after_lookup, overwrite_);
   EXPECT_EQ(copy().status, 200U);
   ASSERT_EQ(races_left_, 0);
   EXPECT_EQ(current().body, "new");
-  race(objects_->after_lookup, {"DELETE"}, 1, earlier_lookups);
+  race(objects_->after_lookup, {"DELETE"});
   EXPECT_EQ(copy().code(), "NoSuchKey");
   EXPECT_EQ(current().status, 404U);
 }
@@ -170,21 +163,10 @@ TEST_P(SelfCopyRace, tags_reach_the_version_that_a_concurrent_copy_adds) {
   ASSERT_EQ(races_left_, 0);
   const std::string named = "/bucket/key?tagging&versionId=" + tagged.header("x-amz-version-id");
   EXPECT_EQ(send("GET", named).at("TagSet/Tag/Value"), "new");
-  EXPECT_EQ(tag(), has_guards() ? "new" : "");
+  EXPECT_EQ(tag(), "new");
 }
 
-TEST_P(SelfCopyRace, sends_no_digest_to_older_replicas) {
-  const auto record = run_until_done(host_.loop, objects_->head_without_parts("bucket", "key"));
-  ASSERT_TRUE(record);
-  ASSERT_EQ(copy().status, 200U);
-  const std::string& entry = meta_->replica().log.back().command;
-  EXPECT_EQ(entry.find(meta::guard_digest(*record)) != std::string::npos, has_guards());
-}
-
-INSTANTIATE_TEST_SUITE_P(Buckets, SelfCopyRace,
-                         ::testing::Combine(::testing::Values(FeatureLevel::twenty_second,
-                                                              kBuildFeatureLevel),
-                                            ::testing::Values("Off", "Enabled", "Suspended")));
+INSTANTIATE_TEST_SUITE_P(Buckets, SelfCopyRace, ::testing::Values("Off", "Enabled", "Suspended"));
 
 // Log entries contain the digest, so a build that computed another value would diverge.
 TEST(GuardDigest, never_changes) {

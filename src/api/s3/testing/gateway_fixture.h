@@ -66,7 +66,7 @@ class GatewayTest : public ::testing::Test {
  protected:
   void SetUp() override {
     telemetry::set_log_sink([](std::string_view line) { last_log_line() = line; });
-    meta_ = std::make_unique<meta::TestMeta>(host_.environment(), meta_options_);
+    meta_ = std::make_unique<meta::TestMeta>(host_.environment());
     run_until_done(host_.loop, meta_->open());
     objects_ = std::make_unique<MemoryObjects>(host_.environment(), meta_->service());
     access_ = std::make_unique<access::TestAccess>(host_.environment(), meta_->service());
@@ -165,7 +165,6 @@ class GatewayTest : public ::testing::Test {
 
   ProductionHost host_{2};
   TestKey key_{"AKIDTESTTESTTESTTEST", "testsecrettestsecrettestsecrettestsecret"};
-  meta::TestMetaOptions meta_options_;
   std::unique_ptr<meta::TestMeta> meta_;
   std::unique_ptr<MemoryObjects> objects_;
   kms::FakeKeyService key_service_;

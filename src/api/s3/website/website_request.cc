@@ -57,8 +57,6 @@ Task<S3Result<Reply>> Gateway::WebsiteRequest::run() {
 
 Task<S3Result<WebsiteCache::WebsitePtr>> Gateway::WebsiteRequest::find_site() {
   Authorizer& authorizer = gateway_.authorizer_;
-  PREDA_CO_TRY(const auto state, as_s3(co_await authorizer.identities().state(deadline())));
-  if (!state->is_enabled()) co_return S3Code::AccessDenied;
   auto bucket = co_await authorizer.find_bucket(url_.bucket, Freshness::cached, deadline());
   if (!bucket) co_return std::move(bucket).error().with("BucketName", url_.bucket);
   PREDA_CO_TRY(auto site, co_await gateway_.websites_.find(*bucket, deadline()));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/identity/record.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "env/host.h"
@@ -193,11 +194,15 @@ class AuthTest : public ::testing::Test {
     const auto lookup = [this](std::string id, std::string token, Instant) {
       return look_up(std::move(id), std::move(token));
     };
-    Authenticator authenticator(outside, {lookup, state_without_access_control}, options);
+    Authenticator authenticator(outside, {lookup, default_state}, options);
     return run_until_done(host.loop, judge_with(authenticator, exchange, delegated_md5));
   }
-  static Task<Result<access::AccessStatePtr>> state_without_access_control(Instant) {
-    co_return std::make_shared<const access::AccessState>();
+  static Task<Result<access::AccessStatePtr>> default_state(Instant) {
+    access::pb::AccessRecord stored;
+    stored.mutable_options();
+    const auto state = std::make_shared<access::AccessState>();
+    state->put(access::compile_record(stored));
+    co_return access::AccessStatePtr{state};
   }
   Task<Result<access::Credential>> look_up(std::string id, std::string token) {
     using Status = access::Credential::Status;
