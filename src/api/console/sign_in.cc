@@ -136,14 +136,9 @@ Task<Result<void>> Backend::admit_sign_in(const Request& request, Duration timeo
         "sign-in over plain HTTP is allowed only on localhost, because it would expose the secret "
         "key. Set s3.tls_certificate, use an HTTPS proxy or an SSH tunnel, or on a trusted network "
         "set console.allow_http = true (PREDASTORE_CONSOLE_ALLOW_HTTP=true)");
-  PREDA_CO_TRY(const auto state, co_await sessions_.current_state(timeout));
-  if (state->feature_level() >= feature::kConsole) co_return Result<void>{};
-  co_return make_error(
-      ErrorCode::Conflict,
-      fmt::format("the console requires feature level {}, but the cluster has level {}. Upgrade "
-                  "all nodes, then run `predastore cluster set --upgrade now`",
-                  static_cast<std::uint32_t>(feature::kConsole),
-                  static_cast<std::uint32_t>(state->feature_level())));
+  // Without a current state, no session can be opened.
+  PREDA_CO_CHECK(co_await sessions_.current_state(timeout));
+  co_return Result<void>{};
 }
 
 std::optional<Response> Backend::throttle(const std::vector<std::string>& subjects) const {

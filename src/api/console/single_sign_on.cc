@@ -117,8 +117,7 @@ std::string OidcAttempt::nonce() const { return hash_base64url("nonce " + verifi
 
 std::string OidcAttempt::encode() const {
   Encoder encoder;
-  encoder.string(verifier).string(redirect_uri).string(role);
-  if (provider != kProviderOfRoles) encoder.string(provider);  // older nodes know only that one
+  encoder.string(verifier).string(redirect_uri).string(role).string(provider);
   return to_base64(as_bytes(encoder.str()));
 }
 
@@ -128,7 +127,7 @@ std::optional<OidcAttempt> OidcAttempt::decode(std::string_view cookie) {
   OidcAttempt attempt;
   for (std::string* field : {&attempt.verifier, &attempt.redirect_uri, &attempt.role})
     *field = decoder.string();
-  attempt.provider = kProviderOfRoles;
+  attempt.provider = kProviderOfRoles;  // 0.7.0 omits this one
   if (!decoder.finished()) attempt.provider = decoder.string();
   if (!decoder.finished()) return std::nullopt;
   return attempt;

@@ -62,7 +62,6 @@ class RequestRun {
   Task<Result<void>> run() {
     PREDA_CO_CHECK(select_action());
     PREDA_CO_TRY(state_, co_await parts_.cache.latest(deadline_));
-    if (!state_->is_enabled()) co_return access::access_control_unavailable();
     if (action_->mode == Action::Mode::web_session) {
       PREDA_CO_CHECK(co_await verify_web_identity());
     }

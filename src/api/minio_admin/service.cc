@@ -139,10 +139,6 @@ class RequestRun {
 
   Task<Result<void>> load_state() {
     PREDA_CO_TRY(state_, co_await parts_.identities.latest(deadline()));
-    if (state_->feature_level() < feature::kMinioAdmin)
-      co_return make_error(ErrorCode::Unsupported,
-                           "MinIO's admin API requires feature level 14. Upgrade all nodes; see "
-                           "`predastore cluster set --upgrade`");
     const access::Identity& caller = *request_.identity;
     if (caller.session != nullptr && caller.type != access::Identity::Type::role_session &&
         !caller.is_signed_in)
