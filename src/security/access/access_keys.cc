@@ -25,10 +25,8 @@ pb::AccessKey in_first_account(const Transaction& transaction, const AccessKey& 
   return stored;
 }
 
-// Below the feature level there is no root user, and all keys are equal.
 Result<void> create_root_key(Transaction& transaction, const AccessKey& key) {
-  const auto create = transaction.state().is_enabled() ? create_key : create_standalone_key;
-  PREDA_CHECK(create(transaction, in_first_account(transaction, key)));
+  PREDA_CHECK(create_key(transaction, in_first_account(transaction, key)));
   return {};
 }
 

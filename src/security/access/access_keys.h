@@ -28,8 +28,8 @@ Result<AccessKey> make_access_key();
 bool is_access_key_id(std::string_view id);
 bool is_root_key_id(std::string_view id);  // also allows / and =
 
-// The operations on access keys that work at every feature level. Changes are durable when they
-// return. Errors are those of access/rules and of the metadata. Used on the home loop.
+// The basic operations on access keys. Changes are durable when they return.
+// Errors are those of access/rules and of the metadata. Used on the home loop.
 class AccessKeys {
  public:
   AccessKeys(AccessStore& store, meta::SettingsService& meta) : store_(store), meta_(meta) {}

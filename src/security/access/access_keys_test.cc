@@ -12,17 +12,12 @@
 namespace predastore::access {
 namespace {
 
-class AccessKeysTest : public ::testing::TestWithParam<FeatureLevel> {
+class AccessKeysTest : public ::testing::Test {
  protected:
   AccessKeysTest() { run(meta_.open()); }
   template <class T>
   T run(Task<T> task) {
     return run_until_done(host_.loop, std::move(task));
-  }
-  static meta::TestMetaOptions options() {
-    meta::TestMetaOptions chosen;
-    chosen.feature_level = GetParam();
-    return chosen;
   }
   Instant soon() { return host_.loop.clock().now() + 10s; }
   AccessKey made(const std::string& description = {}) {
@@ -44,16 +39,14 @@ class AccessKeysTest : public ::testing::TestWithParam<FeatureLevel> {
   }
 
   ProductionHost host_{1};
-  meta::TestMeta meta_{host_.environment(), options()};
+  meta::TestMeta meta_{host_.environment(), meta::TestMetaOptions{}};
   TestAccess node_{host_.environment(), meta_.service()};
   TestAccess other_node_{host_.environment(), meta_.service()};
   AccessKeys& here_ = node_.keys();
   AccessKeys& elsewhere_ = other_node_.keys();
 };
-INSTANTIATE_TEST_SUITE_P(Levels, AccessKeysTest,
-                         ::testing::Values(feature::kBase, feature::kAccessControl));
 
-TEST_P(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
+TEST_F(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
   std::set<std::string> ids;
   std::set<std::string> secrets;
   for (int i = 0; i < 100; ++i) {
@@ -68,7 +61,7 @@ TEST_P(AccessKeysTest, made_keys_differ_and_have_the_form_of_aws) {
   EXPECT_EQ(secrets.size(), 100U);
 }
 
-TEST_P(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
+TEST_F(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
   AccessKey key = made();
   EXPECT_EQ(seen(here_, key), secret_of(key));
   ASSERT_TRUE(run(here_.set_enabled(key.id, false, soon())).has_value());
@@ -82,7 +75,7 @@ TEST_P(AccessKeysTest, a_change_holds_at_once_where_it_was_made) {
   EXPECT_EQ(seen(here_, key), "");
 }
 
-TEST_P(AccessKeysTest, a_list_has_no_secrets) {
+TEST_F(AccessKeysTest, a_list_has_no_secrets) {
   const AccessKey first = made("of the first");
   const AccessKey second = made("of the second, with \xc3\xa4");
   ASSERT_TRUE(run(here_.set_enabled(second.id, false, soon())).has_value());
@@ -97,7 +90,7 @@ TEST_P(AccessKeysTest, a_list_has_no_secrets) {
   }
 }
 
-TEST_P(AccessKeysTest, what_is_not_there_cannot_be_changed) {
+TEST_F(AccessKeysTest, what_is_not_there_cannot_be_changed) {
   const AccessKey key = *make_access_key();
   EXPECT_EQ(code_of(run(here_.set_enabled(key.id, true, soon()))), ErrorCode::NotFound);
   EXPECT_EQ(code_of(run(here_.rotate(key.id, soon()))), ErrorCode::NotFound);
@@ -106,7 +99,7 @@ TEST_P(AccessKeysTest, what_is_not_there_cannot_be_changed) {
   EXPECT_TRUE(run(here_.list(soon())).value().empty());
 }
 
-TEST_P(AccessKeysTest, a_key_is_made_once) {
+TEST_F(AccessKeysTest, a_key_is_made_once) {
   AccessKey key = made();
   const std::string secret = secret_of(key);
   key.secret = crypto::Secret{"another secret of it"};
@@ -114,7 +107,7 @@ TEST_P(AccessKeysTest, a_key_is_made_once) {
   EXPECT_EQ(seen(elsewhere_, key), secret);
 }
 
-TEST_P(AccessKeysTest, bad_ones_are_refused) {
+TEST_F(AccessKeysTest, bad_ones_are_refused) {
   const auto refuse = [&](auto change) {
     AccessKey key = *make_access_key();
     change(key);
@@ -128,7 +121,7 @@ TEST_P(AccessKeysTest, bad_ones_are_refused) {
 }
 
 // A node that starts has the first key in a file. It must not bring back what was taken away.
-TEST_P(AccessKeysTest, the_first_key_stays_as_it_was_made) {
+TEST_F(AccessKeysTest, the_first_key_stays_as_it_was_made) {
   AccessKey key = *make_access_key();
   ASSERT_TRUE(run(here_.create_first(key, soon())).has_value());
   EXPECT_EQ(seen(elsewhere_, key), secret_of(key));
@@ -143,7 +136,7 @@ TEST_P(AccessKeysTest, the_first_key_stays_as_it_was_made) {
   EXPECT_EQ(seen(elsewhere_, other), secret_of(other));
 }
 
-TEST_P(AccessKeysTest, put_replaces_a_secret_without_making_the_key_root) {
+TEST_F(AccessKeysTest, put_replaces_a_secret_without_making_the_key_root) {
   AccessKey key = made();
   key.secret = crypto::Secret{"the second secret"};
   ASSERT_TRUE(run(here_.put(key, soon())));
@@ -152,15 +145,14 @@ TEST_P(AccessKeysTest, put_replaces_a_secret_without_making_the_key_root) {
   EXPECT_EQ(identity->type, Identity::Type::user);
 }
 
-TEST_P(AccessKeysTest, the_first_key_is_not_unknown_before_it_is_stored) {
+TEST_F(AccessKeysTest, the_first_key_is_not_unknown_before_it_is_stored) {
   const AccessKey key = *make_access_key();
   AccessCache& cache = node_.cache();
   node_.store().expect_first_key(key.id);
   EXPECT_FALSE(run(cache.lookup(key.id, "", host_.loop.clock().now() + 10ms)).has_value());
   EXPECT_EQ(run(cache.lookup("another", "", soon()))->status, Credential::Status::unknown_key);
   ASSERT_TRUE(run(here_.create_first(key, soon())).has_value());
-  EXPECT_EQ(run(cache.lookup(key.id, "", soon()))->identity->type == Identity::Type::root,
-            GetParam() >= feature::kAccessControl);
+  EXPECT_EQ(run(cache.lookup(key.id, "", soon()))->identity->type, Identity::Type::root);
   ASSERT_TRUE(run(here_.remove(key.id, soon())).has_value());
   EXPECT_EQ(run(cache.lookup(key.id, "", soon()))->status, Credential::Status::unknown_key);
 }

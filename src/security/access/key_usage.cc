@@ -52,8 +52,6 @@ Task<Result<void>> KeyUsage::flush() {
   const Times local = unstored();
   if (local.empty()) co_return Result<void>{};
   const Instant deadline = time_.now() + kUsageTimeout;
-  PREDA_CO_TRY(const bool is_supported,
-               co_await meta_.has_reached(feature::kAdministration, deadline));
   // The keys are read last, so that a new key does not look removed.
   PREDA_CO_TRY(const Times stored, co_await fetch_stored(deadline));
   PREDA_CO_TRY(const AccessStatePtr state, co_await identities_.latest(deadline));
@@ -63,7 +61,7 @@ Task<Result<void>> KeyUsage::flush() {
     if (stored_ms > now_ms() + kUsageWriteIntervalMs) stored_ms = 0;  // from a wrong clock
     if (!is_use_of_current_key(*state, id, stored_ms)) stored_ms = 0;
     if (used_ms > stored_ms && is_use_of_current_key(*state, id, used_ms)) {
-      if (!is_supported || now_ms() - stored_ms < kUsageWriteIntervalMs) continue;
+      if (now_ms() - stored_ms < kUsageWriteIntervalMs) continue;
       const Result<void> replaced = co_await replace(id, stored, used_ms);
       if (!replaced && replaced.error().code == ErrorCode::Conflict) continue;  // by another node
       if (!replaced) co_return replaced;

@@ -8,8 +8,6 @@ namespace {
 
 class KeyUsageTest : public AccessFixture {
  protected:
-  explicit KeyUsageTest(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {}
-
   std::int64_t use(KeyUsage& node) {
     node.record(*lookup(here_, key_).identity);
     return clock_.wall_now().time_since_epoch().count();
@@ -84,18 +82,6 @@ TEST_F(KeyUsageTest, a_session_counts_for_its_key_and_an_anonymous_caller_for_no
                  .source_key_id = key_.id});
   EXPECT_EQ(run(first_.fetch(soon())).value().size(), 1U);
   EXPECT_GT(last_use(first_), 0);
-}
-
-class KeyUsageBeforeUpgrade : public KeyUsageTest {
- protected:
-  KeyUsageBeforeUpgrade() : KeyUsageTest(feature::kDirectoryImport) {}
-};
-
-TEST_F(KeyUsageBeforeUpgrade, nothing_is_stored) {
-  const std::int64_t used_ms = use(first_);
-  flush(first_);
-  EXPECT_EQ(last_use(first_), used_ms);
-  EXPECT_EQ(last_use(second_), 0);
 }
 
 }  // namespace

@@ -111,7 +111,6 @@ Task<Result<MasterKey>> KeyManager::create_key(NewKeyVersion request, Instant de
   PREDA_CO_CHECK(check_key_name(request.name));
   if (request.name == kSealingKeyName)
     co_return make_error(ErrorCode::InvalidArgument, "the name " + request.name + " is reserved");
-  PREDA_CO_CHECK(co_await parts_.meta.require_level(feature::kEncryption, "encryption", deadline));
   PREDA_CO_TRY(const std::vector<MasterKey> keys, co_await catalog_.list_keys(deadline));
   if (std::ranges::count(keys, request.name, &MasterKey::name) > 0)
     co_return make_error(ErrorCode::AlreadyExists,
@@ -230,8 +229,7 @@ Task<Result<void>> KeyManager::create_first_key(Instant deadline) {
                co_await meta::settings::kCreatesFirstKey.get(parts_.meta, deadline));
   if (!is_automatic)
     co_return make_error(ErrorCode::Unsupported,
-                         "the cluster has no master key. Upgrade all nodes, then run `predastore "
-                         "kms init`");
+                         "the cluster has no master key. Run `predastore kms init`");
   // Requests must not queue up behind attempts that keep failing.
   if (env_.clock.now() < first_key_retry_at_)
     co_return make_error(ErrorCode::Unavailable, first_key_error_);
@@ -435,7 +433,6 @@ Task<Result<void>> KeyManager::mark_exported(std::vector<std::string> key_ids, I
 }
 
 Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Instant deadline) {
-  PREDA_CO_CHECK(co_await parts_.meta.require_level(feature::kEncryption, "encryption", deadline));
   const Result<Keyring> decoded = decode_keyring(text.reveal());
   if (!decoded)
     co_return make_error(ErrorCode::InvalidArgument, "invalid keyring: " + decoded.error().detail);
@@ -452,14 +449,11 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
                          "`predastore kms export` has written");
   // After a restore, nodes must forget which keys were retired before.
   co_await parts_.keyring.notify_nodes(deadline);
-  PREDA_CO_TRY(const bool is_sealing,
-               co_await parts_.meta.has_reached(feature::kSealedSecrets, deadline));
   KeyringImport counts;
   Keyring keys;
   Keyring sealing_keys;
   for (const KeyringEntry& entry : decoded->entries) {
     if (entry.name == kSealingKeyName) {
-      if (!is_sealing) continue;  // restored metadata from before the upgrade
       ++(parts_.sealing.present().find(entry.id) == nullptr ? counts.added : counts.present);
       sealing_keys.add(entry);
       continue;
@@ -492,9 +486,6 @@ Keyring KeyManager::present_keys() const {
 
 Task<Result<KeyReport>> KeyManager::fetch_report(Instant deadline) {
   KeyReport report;
-  PREDA_CO_TRY(const bool has_keys,
-               co_await parts_.meta.has_reached(feature::kEncryption, deadline));
-  if (!has_keys) co_return report;
   PREDA_CO_TRY(report.keys, co_await catalog_.list_keys(deadline));
   PREDA_CO_TRY(const auto nodes, co_await fetch_members(&parts_.meta, deadline));
   for (const NodeRecord& node : nodes)

@@ -33,7 +33,7 @@ struct DataKey {
 // Wraps and unwraps the data keys of SSE-S3 and SSE-KMS (docs/internals/keys.md). Any loop.
 //
 // Errors, whose details can be shown to clients:
-//   Unsupported   the cluster has no master key yet, or is below feature::kEncryption
+//   Unsupported   the cluster has no master key yet
 //   NotFound      no master key has the given name
 //   Unavailable   the master key, its provider or the metadata is not available now
 //   Corruption    a stored key does not unwrap

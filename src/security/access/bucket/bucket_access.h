@@ -21,7 +21,7 @@ inline constexpr const char* kAclDocument = "acl";
 inline constexpr const char* kOwnershipDocument = "ownershipControls";
 inline constexpr const char* kPublicAccessDocument = "publicAccessBlock";
 // If this empty document exists, requests for "/key" address "key". The bucket must then have no
-// keys that start with a slash. Requires feature::kMinioProfile.
+// keys that start with a slash.
 inline constexpr const char* kStripSlashesDocument = "stripLeadingSlashes";
 
 // BucketRecord::owner of the first account's buckets. Other buckets name an account id.
@@ -81,8 +81,8 @@ struct BucketAccess {
 };
 using BucketAccessPtr = std::shared_ptr<const BucketAccess>;
 
-// A linearizable read, which requires feature::kAccessControl. Returns `previous` if that is still
-// current. NotFound if the bucket does not exist.
+// A linearizable read. Returns `previous` if that is still current. NotFound if the bucket does not
+// exist.
 Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, std::string name,
                                                  Instant deadline, BucketAccessPtr previous);
 

@@ -36,8 +36,6 @@ struct AccessOptions {
 // thread may read it. Copies share their records. Functions named find_* return null if not found.
 class AccessState {
  public:
-  // False below feature::kAccessControl: every key may use all of S3, and only keys can change.
-  bool is_enabled() const { return level_ >= feature::kAccessControl; }
   FeatureLevel feature_level() const { return level_; }
   std::uint64_t generation() const { return generation_; }
   AccessOptions options() const;
@@ -45,7 +43,7 @@ class AccessState {
   const Account& first_account() const;
   // Whether ListBuckets shows a caller without s3:ListAllMyBuckets the buckets that it may use.
   bool lists_own_buckets() const;
-  // The id "root", which owns the buckets of earlier feature levels, selects the first account.
+  // The id "root", which bucket records use as an owner, selects the first account.
   const Account* find_account(std::string_view id) const;
   const Account* find_account_by_canonical_id(std::string_view canonical_id) const;
   bool is_account_disabled(std::string_view id) const {

@@ -79,12 +79,8 @@ Task<Result<void>> check_not_followed(meta::MetaService* meta, std::string name,
 
 }  // namespace
 
-AccessStore::AccessStore(Environment env, meta::MetaService& meta, std::string account_id)
-    : env_(std::move(env)),
-      meta_(meta),
-      account_id_(std::move(account_id)),
-      read_finished_(env_.clock),
-      writer_(env_.clock, 1) {}
+AccessStore::AccessStore(Environment env, meta::MetaService& meta)
+    : env_(std::move(env)), meta_(meta), read_finished_(env_.clock), writer_(env_.clock, 1) {}
 
 void AccessStore::expect_first_key(std::string id) {
   first_key_id_ = std::move(id);
@@ -130,31 +126,12 @@ Task<Result<AccessStore::Snapshot>> AccessStore::snapshot(Duration age_max, Inst
 
 Task<Result<AccessStatePtr>> AccessStore::read(Instant deadline) {
   const AccessStatePtr base = snapshot_.state;
-  if (base != nullptr && base->is_enabled()) {
+  if (base != nullptr) {
     PREDA_CO_TRY(auto changes, co_await fetch_changes(meta_, base->generation(), deadline));
     if (!changes.is_truncated())
       co_return co_await compile_rows(env_.blocking, base, std::move(changes));
-  } else {
-    PREDA_CO_TRY(AccessStatePtr state, co_await read_key_settings(deadline));
-    if (state != nullptr) co_return state;
   }
   co_return co_await read_all(deadline);
-}
-
-// Null from feature::kAccessControl on. The level is read last: raising it deletes the settings.
-Task<Result<AccessStatePtr>> AccessStore::read_key_settings(Instant deadline) {
-  PREDA_CO_TRY(auto settings, co_await meta::settings::kAccessKey.list(meta_, deadline));
-  PREDA_CO_TRY(const auto cluster, co_await meta_.cluster_state(deadline));
-  if (cluster.feature_level >= feature::kAccessControl) co_return AccessStatePtr{};
-  if (snapshot_.state != nullptr && settings == key_settings_ &&
-      snapshot_.state->feature_level() == cluster.feature_level)
-    co_return snapshot_.state;
-  key_settings_ = std::move(settings);
-  auto state = std::make_shared<AccessState>();
-  state->set_version(cluster.feature_level, 0);
-  for (pb::AccessRecord& stored : records::initial_records(account_id_, key_settings_, 0))
-    state->put(compile_record(std::move(stored)));
-  co_return AccessStatePtr{std::move(state)};
 }
 
 // Pages can belong to different generations. The changes since the first page make them consistent.
@@ -162,6 +139,8 @@ Task<Result<AccessStatePtr>> AccessStore::read_all(Instant deadline) {
   pb::ListAccess request;
   PREDA_CO_TRY(pb::AccessPage all, co_await meta_.fetch(request, deadline));
   const std::uint64_t first_generation = all.generation();
+  if (first_generation == 0)
+    co_return make_error(ErrorCode::Unavailable, "the cluster has no access records yet");
   while (all.is_truncated() && !all.rows().empty()) {
     request.set_after(all.rows().rbegin()->key());
     PREDA_CO_TRY(const auto page, co_await meta_.fetch(request, deadline));
@@ -202,9 +181,8 @@ Task<Result<void>> AccessStore::change(Edit edit, Instant deadline) {
 }
 
 Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant deadline) {
-  const AccessState& state = transaction.state();
   pb::ChangeAccess command;
-  command.set_generation(state.generation());
+  command.set_generation(transaction.state().generation());
   std::string mirrored_name;
   for (const Transaction::Change& each : transaction.changes()) {
     if (each.before != nullptr && each.before->is_mirrored() &&
@@ -221,35 +199,11 @@ Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant d
   if (command.ByteSizeLong() > kChangeMaxBytes)
     co_return make_error(ErrorCode::NoSpace,
                          "the change exceeds 4 MiB. Split it into smaller ones");
-  if (!state.is_enabled()) co_return co_await commit_key_setting(transaction, deadline);
   Result<void> stored = co_await meta_.submit(std::move(command), deadline);
-  // Apply has no limit from this level on, so the file system of the metadata is full.
-  if (!stored && stored.error().code == ErrorCode::NoSpace &&
-      state.feature_level() >= feature::kAccountQuotas)
+  // Apply has no limit, so the file system of the metadata is full.
+  if (!stored && stored.error().code == ErrorCode::NoSpace)
     stored.error().code = ErrorCode::Unavailable;
   co_return stored;
-}
-
-Task<Result<void>> AccessStore::commit_key_setting(const Transaction& transaction,
-                                                   Instant deadline) {
-  const std::vector<Transaction::Change> changes = transaction.changes();
-  const Transaction::Change& only = changes.front();
-  if (changes.size() > 1 || !only.name.starts_with(records::kKeys))
-    co_return access_control_unavailable();
-  const std::string id = only.name.substr(records::kKeys.size());
-  const auto encode = [](const Record* record) -> std::optional<std::string> {
-    if (record == nullptr) return std::nullopt;
-    return records::encode_key_setting(record->key());
-  };
-  const auto swap = [&](std::optional<std::string> value) -> Result<std::optional<std::string>> {
-    // The stored value can have an older format, so it is compared after encoding it again.
-    const auto stored = records::decode_key_setting(id, value.value_or(""));
-    value.reset();
-    if (stored) value = records::encode_key_setting(*stored);
-    if (value != encode(only.before)) return ErrorCode::Conflict;
-    return encode(only.after);
-  };
-  co_return co_await meta::settings::kAccessKey.update(meta_, swap, deadline, id);
 }
 
 }  // namespace predastore::access

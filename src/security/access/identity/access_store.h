@@ -5,8 +5,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "access/identity/access_state.h"
 #include "env/environment.h"
@@ -34,16 +32,14 @@ class AccessStore {
     std::uint64_t read_number = 0;
   };
 
-  // `account_id` names the first account below feature::kAccessControl.
-  AccessStore(Environment env, meta::MetaService& meta, std::string account_id = "000000000000");
+  AccessStore(Environment env, meta::MetaService& meta);
 
   // A linearizable read.
   Task<Result<AccessStatePtr>> latest(Instant deadline);
   // A state that is younger than `age_max` and includes this node's changes. Concurrent callers
   // share one read.
   Task<Result<Snapshot>> snapshot(Duration age_max, Instant deadline);
-  // Commits all changes of `edit` atomically, or none. Below feature::kAccessControl, everything
-  // except a change of one unrestricted key is Unsupported.
+  // Commits all changes of `edit` atomically, or none.
   Task<Result<void>> change(Edit edit, Instant deadline);
 
   // Lookups of this key wait until first_key_stored(). Call it before any cache is used.
@@ -61,16 +57,12 @@ class AccessStore {
 
  private:
   Task<Result<AccessStatePtr>> read(Instant deadline);
-  Task<Result<AccessStatePtr>> read_key_settings(Instant deadline);
   Task<Result<AccessStatePtr>> read_all(Instant deadline);
   Task<Result<void>> commit(const Transaction& transaction, Instant deadline);
-  Task<Result<void>> commit_key_setting(const Transaction& transaction, Instant deadline);
 
   Environment env_;
   meta::MetaService& meta_;
-  std::string account_id_;
   Snapshot snapshot_;
-  std::vector<std::pair<std::string, std::string>> key_settings_;  // of a snapshot below the level
   std::uint64_t reads_started_ = 0;
   bool is_reading_ = false;
   std::optional<Error> read_error_;  // of the last read

@@ -210,25 +210,24 @@ class AccessUpgradeTest : public AccessFixture {
   AccessUpgradeTest() : AccessFixture(feature::kBase) {}
 
   // In the format of the first release.
-  Result<void> put_old_key(const std::string& id) {
+  Result<void> put_old_key(const std::string& id, bool is_enabled = true) {
     Encoder encoder;
-    encoder.le(std::uint8_t{1}).le(std::uint8_t{1}).string("an old secret");
+    encoder.le(std::uint8_t{1}).le(static_cast<std::uint8_t>(is_enabled)).string("an old secret");
     return run(meta_.service().put_setting("access_key/" + id, encoder.str(), soon()));
   }
   void upgrade() {
-    ASSERT_TRUE(run(meta_.service().raise_feature_level(feature::kBase, feature::kAccessControl,
-                                                        soon(), "123456789012")));
+    ASSERT_TRUE(run(meta_.service().raise_feature_level(feature::kBase, kBuildFeatureLevel, soon(),
+                                                        "123456789012")));
     advance(1s);
   }
 };
 
 TEST_F(AccessUpgradeTest, keys_keep_all_of_s3_and_gain_nothing) {
   const AccessKey first{"first", crypto::Secret{"a long secret"}};
-  ASSERT_TRUE(run(here_.keys().create_first(first, soon())));
-  for (const char* id : {"APP", "app", "disabled"}) ASSERT_TRUE(put_old_key(id));
+  for (const char* id : {"APP", "app", "first"}) ASSERT_TRUE(put_old_key(id));
+  ASSERT_TRUE(put_old_key("disabled", false));
   ASSERT_TRUE(run(meta_.service().put_setting("access_key/damaged", "\x09garbage", soon())));
-  ASSERT_TRUE(run(here_.keys().set_enabled("disabled", false, soon())));
-  EXPECT_TRUE(may({"app"}, "s3:DeleteBucket"));
+  EXPECT_EQ(run(here_.store().latest(soon())).error().code, ErrorCode::Unavailable);
   upgrade();
   ASSERT_TRUE(run(here_.keys().create_first(first, soon())));
   for (const char* id : {"APP", "app", "first"}) {
@@ -241,25 +240,11 @@ TEST_F(AccessUpgradeTest, keys_keep_all_of_s3_and_gain_nothing) {
   EXPECT_EQ(lookup(here_, {"damaged"}).status, Status::unknown_key);
 }
 
-TEST_F(AccessUpgradeTest, an_old_gateway_finds_no_key_and_cannot_add_one) {
+TEST_F(AccessUpgradeTest, the_old_key_settings_are_deleted_and_cannot_return) {
   ASSERT_TRUE(put_old_key("app"));
   upgrade();
   EXPECT_FALSE(put_old_key("new"));
   EXPECT_TRUE(run(meta_.service().list_settings("access_key/", "", 10, soon()))->settings.empty());
-}
-
-TEST_F(AccessUpgradeTest, restrictions_are_rejected_below_the_level) {
-  const Edit restricted = [](Transaction& transaction) -> Result<void> {
-    pb::AccessKey key = generate_key().value();
-    key.set_account(transaction.state().first_account().id);
-    key.set_policy(allow_policy("s3:Get*"));
-    PREDA_CHECK(create_standalone_key(transaction, key));
-    return {};
-  };
-  EXPECT_EQ(change(restricted).error().code, ErrorCode::Unsupported);
-  EXPECT_EQ(change(rotate_token_keys).error().code, ErrorCode::Unsupported);
-  upgrade();
-  EXPECT_TRUE(change(restricted));
 }
 
 }  // namespace

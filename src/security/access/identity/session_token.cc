@@ -40,10 +40,8 @@ crypto::Secret session_secret(const pb::TokenKey& key, std::string_view key_id) 
 
 }  // namespace
 
-// Older nodes would delete the token key of a longer session.
 std::chrono::seconds longest_session(const AccessState& state) {
-  if (state.feature_level() >= feature::kMinioTargets && state.options().has_minio_profile)
-    return 7 * 24h;
+  if (state.options().has_minio_profile) return 7 * 24h;
   return kSessionMax;
 }
 

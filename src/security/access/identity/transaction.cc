@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/bucket/standby_access.h"
 #include "access/identity/principals.h"
 #include "base/reason.h"
 
@@ -58,12 +57,6 @@ Result<const Record*> Transaction::put(pb::AccessRecord stored) {
   const RecordPtr record = compile_record(std::move(stored));
   if (record->policy_error) return *record->policy_error;
   PREDA_CHECK(check_local_references(state_, *record));
-  // A standby would take this cluster for another service, and copy only the first account.
-  if (state_.feature_level() < feature::kStandby && record->stored.has_key() &&
-      record->document != nullptr && names_standby_action(*record->document))
-    return make_error(ErrorCode::Unsupported,
-                      "a standby key requires feature level 17. Upgrade all nodes; `predastore "
-                      "status` shows the cluster's level");
   if (checks_denials_) {
     PREDA_CHECK(check_denials(*record));
   }
@@ -102,12 +95,6 @@ std::vector<Transaction::Change> Transaction::changes() const {
     if (content(change.before) != content(change.after)) found.push_back(std::move(change));
   }
   return found;
-}
-
-Error access_control_unavailable() {
-  return make_error(ErrorCode::Unsupported,
-                    "access control requires feature level 7. Upgrade all nodes; `predastore "
-                    "status` shows the cluster's level");
 }
 
 }  // namespace predastore::access

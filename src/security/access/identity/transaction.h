@@ -57,7 +57,4 @@ class Transaction {
   bool is_declaration_ = false;
 };
 
-// Unsupported, for requests that need feature::kAccessControl.
-Error access_control_unavailable();
-
 }  // namespace predastore::access

@@ -72,8 +72,6 @@ Result<void> delete_account(Transaction& transaction, std::string_view id_or_nam
 Result<void> set_account_limits(Transaction& transaction, std::string_view id_or_name,
                                 AccountLimits limits) {
   const AccessState& state = transaction.state();
-  if (state.feature_level() < feature::kAccountLimits)
-    return make_error(ErrorCode::Unsupported, "account limits require feature level 21");
   PREDA_TRY(const Record* record, get_account(state, id_or_name));
   if (limits.is_disabled == true && record->account.id == state.first_account().id)
     return make_error(ErrorCode::Conflict,
@@ -96,10 +94,6 @@ Result<void> set_public_access_block(Transaction& transaction, std::string_view 
 }
 
 Result<void> set_options(Transaction& transaction, AccessOptions options) {
-  if (options.has_minio_profile && transaction.state().feature_level() < feature::kMinioProfile)
-    return make_error(ErrorCode::Conflict,
-                      "the MinIO profile requires feature level 14; see `predastore cluster set "
-                      "--upgrade`");
   pb::AccessRecord stored = transaction.state().find(records::kOptions)->stored;
   stored.mutable_options()->set_are_new_buckets_open(options.are_new_buckets_open);
   stored.mutable_options()->set_has_minio_clients(options.has_minio_clients);
@@ -109,10 +103,6 @@ Result<void> set_options(Transaction& transaction, AccessOptions options) {
 }
 
 Result<void> set_lists_own_buckets(Transaction& transaction, bool is_on) {
-  if (is_on && transaction.state().feature_level() < feature::kOwnBucketListing)
-    return make_error(
-        ErrorCode::Conflict,
-        "--list-own-buckets requires feature level 23; see `predastore cluster set --upgrade`");
   pb::AccessRecord stored = transaction.state().find(records::kOptions)->stored;
   stored.mutable_options()->set_lists_own_buckets(is_on);
   PREDA_CHECK(transaction.put(std::move(stored)));

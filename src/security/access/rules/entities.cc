@@ -253,16 +253,11 @@ Result<void> check_tags(const NamedTexts& tags) {
   return {};
 }
 
-Result<void> set_user_enabled(const Transaction& transaction, Entity& user, bool is_enabled) {
-  if (user.is_disabled() != is_enabled) return {};
-  if (transaction.state().feature_level() < feature::kAdministration)
-    return make_error(ErrorCode::Unsupported,
-                      "disabling a user requires feature level 22; see `predastore cluster set "
-                      "--upgrade`. Until then, use `predastore key disable` for each of its keys");
+void set_user_enabled(const Transaction& transaction, Entity& user, bool is_enabled) {
+  if (user.is_disabled() != is_enabled) return;
   user.set_is_disabled(!is_enabled);
   // Not the time of disabling: other nodes can issue sessions for another second.
   if (is_enabled) user.set_reenabled_ms(transaction.now_ms());
-  return {};
 }
 
 }  // namespace predastore::access

@@ -41,7 +41,7 @@ Result<void> delete_entity(Transaction& transaction, const Record& record);
 
 // Edits an unsaved user. No key of a disabled user is usable, whatever its own state, and its
 // sessions do not return when it is enabled again.
-Result<void> set_user_enabled(const Transaction& transaction, Entity& user, bool is_enabled);
+void set_user_enabled(const Transaction& transaction, Entity& user, bool is_enabled);
 
 Result<void> check_tags(const NamedTexts& tags);
 

@@ -14,7 +14,6 @@ constexpr std::size_t kGeneratedIdLength = 20;
 constexpr std::size_t kGeneratedSecretLength = 40;
 
 void set_origin(const Transaction& transaction, pb::AccessKey& key) {
-  if (transaction.state().feature_level() < feature::kFinalRevocation) return;
   const auto previous = get_key(transaction.state(), key.id());
   if (transaction.key_origin() && (!previous || (*previous)->key().secret() != key.secret()))
     *key.mutable_origin() = *transaction.key_origin();
@@ -26,8 +25,6 @@ Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
     return make_error(ErrorCode::InvalidArgument,
                       "a secret access key must have 8 to 256 characters");
   PREDA_CHECK(check_text("description", key.description(), 256));
-  if (!transaction.state().is_enabled() && (!key.policy().empty() || key.expires_ms() != 0))
-    return access_control_unavailable();
   set_origin(transaction, key);
   pb::AccessRecord stored;
   *stored.mutable_key() = std::move(key);
@@ -94,7 +91,6 @@ std::vector<const Record*> keys_of(const AccessState& state, std::string_view ac
 
 Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
   const AccessState& state = transaction.state();
-  if (!state.is_enabled()) return access_control_unavailable();
   const bool is_root = key.user().empty() && !key.is_service_account();
   PREDA_CHECK((is_root ? kRootKeyId : kKeyId).check("access key id", key.id()));
   PREDA_CHECK(prepare_new_key(transaction, key));
@@ -122,18 +118,15 @@ Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key) {
   return put_key(transaction, std::move(key));
 }
 
-// Below the feature level only keys are stored, and their users are derived when they are read.
 Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key) {
   const AccessState& state = transaction.state();
   PREDA_CHECK(kKeyId.check("access key id", key.id()));
   PREDA_CHECK(prepare_new_key(transaction, key));
-  if (state.is_enabled()) {
-    Entity user = records::implicit_user(
-        key, [&](const std::string& name) { return state.find(name) != nullptr; });
-    user.clear_id();
-    PREDA_TRY(const Record* saved, save_entity(transaction, std::move(user)));
-    key.set_user(saved->entity().id());
-  }
+  Entity user = records::implicit_user(
+      key, [&](const std::string& name) { return state.find(name) != nullptr; });
+  user.clear_id();
+  PREDA_TRY(const Record* saved, save_entity(transaction, std::move(user)));
+  key.set_user(saved->entity().id());
   PREDA_TRY(const Record* created, put_key(transaction, std::move(key)));
   if (!created->key().policy().empty()) {
     PREDA_CHECK(adopt_key_policy(transaction, created->key().user()));
@@ -158,7 +151,7 @@ Result<void> delete_key(Transaction& transaction, std::string_view id) {
   transaction.erase(*record);
   const pb::AccessKey& key = record->key();
   const Record* user = state.find_by_id(key.user());
-  if (state.is_enabled() && user != nullptr && user->entity().is_implicit() &&
+  if (user != nullptr && user->entity().is_implicit() &&
       keys_of(state, key.account(), key.user()).empty())
     transaction.erase(*user);
   return {};

@@ -69,7 +69,7 @@ bool was_key_revoked(const AccessState& state, std::string_view key_id) {
 
 Result<void> record_revoked_secrets(Transaction& transaction) {
   const AccessState& state = transaction.state();
-  if (transaction.is_declaration() || state.feature_level() < feature::kFinalRevocation) return {};
+  if (transaction.is_declaration()) return {};
   for (const Transaction::Change& change : transaction.changes()) {
     if (change.before == nullptr || !change.before->stored.has_key()) continue;
     const pb::AccessKey& key = change.before->key();

@@ -15,7 +15,7 @@ struct DeclaredSecret {
 bool has_hash_of(const pb::RevokedSecret& revoked, DeclaredSecret declared);
 // False while the key is enabled with this secret, as after `key enable` or `key import`.
 bool is_secret_revoked(const AccessState& state, DeclaredSecret declared);
-// Also true for a key that was disabled without a record, before feature::kFinalRevocation.
+// Also true for a key that an earlier release has disabled without a record.
 bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared);
 // Whether any secret of this key was revoked, even if the key is valid now.
 bool was_key_revoked(const AccessState& state, std::string_view key_id);

@@ -23,13 +23,6 @@ constexpr std::size_t kShownClaimValuesMax = 20;
 // The mapping of a group that stands in for claimed policies that do not exist.
 constexpr std::string_view kOtherClaimValues = "*";
 
-Result<void> check_sign_on_level(const AccessState& state) {
-  if (state.feature_level() >= feature::kSingleSignOn) return {};
-  return make_error(ErrorCode::Unsupported,
-                    "single sign-on requires feature level 23. Upgrade all nodes; see `predastore "
-                    "cluster set --upgrade`");
-}
-
 // Each request to the provider checks its URL exactly.
 Result<void> check_sign_on(const std::string& url, const pb::SignOn& settings) {
   const auto is_on = [&url](const std::string& host) {
@@ -291,7 +284,6 @@ pb::SignOn default_sign_on() {
 
 Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::SignOn settings) {
   const AccessState& state = transaction.state();
-  PREDA_CHECK(check_sign_on_level(state));
   PREDA_CHECK(check_sign_on(url, settings));
   Entity provider = new_entity(Entity::PROVIDER, state.first_account().id, url);
   const std::string name = provider.name();
@@ -330,7 +322,6 @@ Result<void> remove_sign_on(Transaction& transaction) {
 Result<void> set_sso_group(Transaction& transaction, Entity& group, const std::string& value) {
   const AccessState& state = transaction.state();
   if (group.sso_group() == value) return {};
-  PREDA_CHECK(check_sign_on_level(state));
   PREDA_CHECK(check_text("provider's group", value, 512));
   if (group.kind() != Entity::GROUP || group.account() != state.first_account().id)
     return make_error(ErrorCode::InvalidArgument,

@@ -6,8 +6,8 @@
 #include "base/result.h"
 
 // The rules of IAM are functions over a Transaction, without I/O. Their errors are NotFound,
-// AlreadyExists, InvalidArgument, NoSpace (a limit), Conflict (the resource is in use) and
-// Unsupported (the feature level). After an error the transaction must be discarded.
+// AlreadyExists, InvalidArgument, NoSpace (a limit) and Conflict (the resource is in use).
+// After an error the transaction must be discarded.
 namespace predastore::access {
 
 // A name of ASCII letters, digits and the given punctuation.

@@ -132,8 +132,6 @@ Task<Result<void>> KitKeeper::update(Instant deadline) {
 }
 
 Task<Result<void>> KitKeeper::confirm(SecretConfirmation request, Instant deadline) {
-  PREDA_CO_CHECK(
-      co_await parts_.meta.require_level(feature::kRecoverySecret, "a recovery secret", deadline));
   PREDA_CO_CHECK(co_await update(deadline));
   PREDA_CO_CHECK(co_await replace_secret(std::move(request), deadline));
   PREDA_CO_CHECK(co_await update(deadline));
@@ -175,15 +173,12 @@ Task<Result<void>> KitKeeper::replace_secret(SecretConfirmation request, Instant
 }
 
 Task<Result<void>> KitKeeper::refresh(Instant deadline) {
-  PREDA_CO_TRY(const bool is_supported,
-               co_await parts_.meta.has_reached(feature::kRecoverySecret, deadline));
   if (!is_new_cluster_.has_value()) {
     // Settings read as absent until the cluster is initialised.
     PREDA_CO_CHECK(co_await parts_.meta.cluster_state(deadline));
     PREDA_CO_TRY(const auto mark, co_await meta::settings::kHasNoShares.get(parts_.meta, deadline));
     is_new_cluster_ = mark.has_value();
   }
-  if (!is_supported) co_return Result<void>{};
   PREDA_CO_TRY(const RecoveryKit stored, co_await fetch_kit(deadline));
   // The files outlive a restore of older metadata.
   const std::vector<KitCopy> copies = co_await load_copies();

@@ -48,7 +48,7 @@ class KitKeeper final : public PeriodicTask {
   // As of the last update.
   const RecoveryKit& kit() const { return kit_; }
   bool covers(const std::string& key_id) const { return kit_.has(key_id); }
-  // Whether the cluster was created with feature::kRecoverySecret. None: not known yet.
+  // Whether 0.7.0 or later created the cluster. None: not known yet.
   std::optional<bool> is_new_cluster() const { return is_new_cluster_; }
   const std::string& problem() const { return problem_; }
 

@@ -26,7 +26,6 @@ class ResealPass {
   ResealPass(Clock& clock, meta::Client& meta, SealingKeys& keys, Unreadable unreadable)
       : clock_(clock), meta_(meta), keys_(keys), unreadable_(unreadable) {}
 
-  // Needs feature::kSealedSecrets.
   Task<Result<void>> run();
 
   bool has_found_work() const { return has_found_work_; }

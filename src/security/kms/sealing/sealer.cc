@@ -65,10 +65,7 @@ Task<Result<void>> Sealer::query(pb::Query request, Instant deadline, pb::QueryA
 }
 
 Task<Result<pb::Answer>> Sealer::execute_here(pb::Command command, meta::WriteDeadline deadline) {
-  PREDA_CO_TRY(const bool is_sealing,
-               co_await meta_.has_reached(feature::kSealedSecrets, deadline.at));
-  PREDA_CO_CHECK(co_await seal_rows(&command, is_sealing, deadline.at));
-  if (!is_sealing) co_return co_await meta_.execute(std::move(command), std::move(deadline));
+  PREDA_CO_CHECK(co_await seal_rows(&command, deadline.at));
   PREDA_CO_CHECK(co_await seal_settings(&command, deadline.at));
   // A value that was only sealed again in between has not changed for the caller.
   for (bool is_retry = false;; is_retry = true) {
@@ -79,19 +76,17 @@ Task<Result<pb::Answer>> Sealer::execute_here(pb::Command command, meta::WriteDe
   }
 }
 
-Task<Result<void>> Sealer::seal_rows(pb::Command* command, bool is_sealing, Instant deadline) {
+Task<Result<void>> Sealer::seal_rows(pb::Command* command, Instant deadline) {
   if (!command->has_change_access()) co_return Result<void>{};
   std::optional<KeyringEntry> key;
   for (pb::Pair& row : *command->mutable_change_access()->mutable_rows()) {
     pb::AccessRecord record;
     if (!record.ParseFromString(row.value()) || secret_in(record) == nullptr) continue;
     record.clear_sealed_secret();  // a standby's source could send one that never unseals
-    if (is_sealing && !key) {
+    if (!key) {
       PREDA_CO_TRY(key, co_await keys_.current(deadline));
     }
-    if (key) {
-      PREDA_CO_CHECK(seal_record(*key, record));
-    }
+    PREDA_CO_CHECK(seal_record(*key, record));
     row.set_value(record.SerializeAsString());
   }
   co_return Result<void>{};

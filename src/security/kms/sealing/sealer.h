@@ -8,9 +8,8 @@
 
 namespace predastore::kms {
 
-// The only way of secrets into and out of the metadata. From feature::kSealedSecrets on, a secret
-// that cannot be sealed is not stored. One that cannot be unsealed fails its query, so no caller
-// sees a ciphertext.
+// The only way of secrets into and out of the metadata. A secret that cannot be sealed is not
+// stored. One that cannot be unsealed fails its query, so no caller sees a ciphertext.
 class Sealer final : public meta::SecretFilter {
  public:
   // `meta` and `keys` belong to the loop `home`, and outlive this.
@@ -25,7 +24,7 @@ class Sealer final : public meta::SecretFilter {
  private:
   Task<Result<meta::pb::Answer>> execute_here(meta::pb::Command command,
                                               meta::WriteDeadline deadline);
-  Task<Result<void>> seal_rows(meta::pb::Command* command, bool is_sealing, Instant deadline);
+  Task<Result<void>> seal_rows(meta::pb::Command* command, Instant deadline);
   Task<Result<void>> seal_settings(meta::pb::Command* command, Instant deadline);
   // Returns whether the command expects secrets, and the metadata has them all.
   Task<Result<bool>> replace_expectations(meta::pb::Command* command, Instant deadline);

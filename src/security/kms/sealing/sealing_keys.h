@@ -36,7 +36,7 @@ class SealingKeys {
   // Tries to get the key of a stored value into present().
   Task<void> fetch_key_of(std::string stored, Instant deadline);
 
-  // These need feature::kSealedSecrets. current() creates the first key.
+  // Creates the first key if there is none.
   Task<Result<KeyringEntry>> current(Instant deadline);
   // The new key becomes current in finish_rotation(), which needs all members. Otherwise a node
   // could receive a secret without its key, and its drives would restore no access.

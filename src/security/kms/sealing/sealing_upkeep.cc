@@ -14,10 +14,7 @@ constexpr Duration kSealingCallTimeout = 10s;
 
 // Failures are not errors of the task: `status` reports them, or the outage that causes them.
 Task<Result<void>> SealingUpkeep::run_once() {
-  const Instant deadline = time_.now() + kSealingCallTimeout;
-  const auto is_sealing = co_await parts_.meta.has_reached(feature::kSealedSecrets, deadline);
-  if (!is_sealing || !*is_sealing) co_return Result<void>{};
-  (void)co_await reseal_if_due(deadline);
+  (void)co_await reseal_if_due(time_.now() + kSealingCallTimeout);
   (void)co_await publish_problem(time_.now() + kSealingCallTimeout);
   co_return Result<void>{};
 }
