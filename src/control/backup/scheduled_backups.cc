@@ -22,7 +22,6 @@ constexpr meta::Setting<kms::RecoveryRecord> kSecretSetting{meta::settings::kRec
 constexpr meta::Setting<std::string> kScheduleSetting{meta::settings::kBackupScheduleName};
 constexpr meta::Setting<BackupResult> kResultSetting{meta::settings::kBackupResultName};
 constexpr const char* kCopyName = "backup-copy-";
-// With the same prefix, so that older releases delete it.
 constexpr const char* kResumableCopyName = "backup-copy-journal";
 constexpr Duration kLookInterval = 10s;
 constexpr Duration kCallTimeout = 20s;

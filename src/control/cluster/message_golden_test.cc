@@ -1,7 +1,7 @@
-// The messages between nodes as builds of the first feature level encode them
-// (tests/golden/messages_level_1.txt). Below the next level a node must send exactly these bytes,
-// or nodes of an older build refuse it. A message that changes needs a new form that is sent from
-// the next level on; what ends in "..." may grow at its end, which readers ignore.
+// The messages between nodes that have not changed since the first release
+// (tests/golden/messages_level_1.txt). The previous release expects exactly these bytes, and during
+// an upgrade all releases exchange those of Raft. A changed message needs a new form and a new
+// feature level; what ends in "..." may grow at its end, which readers ignore.
 // PREDASTORE_WRITE_GOLDEN=1 adds what is new.
 #include <gtest/gtest.h>
 
@@ -162,7 +162,7 @@ Messages golden() {
   return all;
 }
 
-TEST(MessageGolden, nodes_say_what_builds_of_the_first_level_understand) {
+TEST(MessageGolden, nodes_send_the_golden_bytes) {
   const Messages now = encoded_now();
   Messages expected = golden();
   if (std::getenv("PREDASTORE_WRITE_GOLDEN") != nullptr) {
@@ -180,7 +180,7 @@ TEST(MessageGolden, nodes_say_what_builds_of_the_first_level_understand) {
   EXPECT_EQ(now.size(), expected.size());
 }
 
-TEST(MessageGolden, what_builds_of_the_first_level_say_is_understood) {
+TEST(MessageGolden, nodes_decode_the_golden_bytes) {
   const Messages all = golden();
   const auto bytes_of = [&all](const std::string& name) { return as_bytes(all.at(name)); };
   for (const auto& [name, bytes] : all) {

@@ -13,6 +13,11 @@ constexpr Duration kDepartureSurveyTimeout = 500ms;
 }  // namespace
 
 Task<Result<void>> Departure::complete(std::vector<NodeId> others, Instant deadline) {
+  // No journal is written while the node waits for an upgrade.
+  if (std::max(parts_.state.feature_level(), parts_.meta.known_level()) < kLowestServedLevel) {
+    needs_flush_ = false;
+    co_return Result<void>{};
+  }
   const Instant retry_until = std::min(deadline, clock_.now() + kDepartureRetries);
   const Request request{.flush = true};
   Result<void> flushed = co_await call_leader(request, deadline);
@@ -54,15 +59,8 @@ Task<Result<void>> Departure::check_released(DriveAddress drive, Instant deadlin
                        "failed to check the metadata journal: " + released.error().to_string());
 }
 
-// A leader of an older release cannot be asked, so nothing waits for it.
 Task<Result<void>> Departure::call_leader(Request request, Instant deadline) {
   if (leads()) co_return co_await serve(std::move(request), deadline);
-  if (parts_.state.feature_level() < feature::kJournalGuard) {
-    const Instant until = std::min(deadline, clock_.now() + kDepartureRetries);
-    PREDA_CO_TRY(const bool is_supported,
-                 co_await parts_.meta.has_reached(feature::kJournalGuard, until));
-    if (!is_supported) co_return Result<void>{};
-  }
   const std::optional<NodeId> leader = parts_.replica.status().leader;
   if (!leader || leader == parts_.self)
     co_return make_error(ErrorCode::Unavailable, "the metadata has no leader");
@@ -75,7 +73,6 @@ Task<Result<void>> Departure::serve(Request request, Instant deadline) {
   // A new leader may not have applied all committed entries yet.
   const Instant until = std::min(deadline, clock_.now() + kDepartureRetries);
   PREDA_CO_CHECK(co_await parts_.replica.read_barrier(until));
-  if (parts_.state.feature_level() < feature::kMetadataJournal) co_return Result<void>{};
   if (!request.leaving_node) co_return co_await flush(deadline);
   const DriveAddress drive{NodeId{*request.leaving_node}, request.drive};
   co_return parts_.checkpointer.check_released(drive);

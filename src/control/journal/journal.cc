@@ -46,7 +46,7 @@ Journal::Journal(Environment env, Parts parts)
       parts_(std::move(parts)),
       client_(env, parts_.self, parts_.store, &parts_.client),
       survey_(env.clock, {parts_.meta, client_, parts_.default_scheme,
-                          [this] { return is_supported() && is_leader(); }}),
+                          [this] { return parts_.state.is_initialised() && is_leader(); }}),
       writer_(env, {parts_.cluster, parts_.meta, parts_.keys, client_, survey_}),
       appender_(env, {parts_.replica, parts_.state, client_, survey_, writer_,
                       [this] { checkpointer_.wake(); }}),
@@ -64,17 +64,11 @@ void Journal::start(TaskList& tasks) {
 
 Task<void> Journal::close() { return client_.close(); }
 
-bool Journal::is_supported() const {
-  return parts_.state.feature_level() >= feature::kMetadataJournal;
-}
-
 bool Journal::is_leader() const {
   return parts_.replica.status().role == raft::ReplicaRole::leader;
 }
 
-std::uint64_t Journal::retained_after() const {
-  return is_supported() ? appender_.retained_after() : kLastIndex;
-}
+std::uint64_t Journal::retained_after() const { return appender_.retained_after(); }
 
 Task<void> Journal::answer(rpc::Call call) {
   const Result<Response> response =
@@ -189,7 +183,6 @@ bool Journal::needs_space() const {
 Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline) {
   // Another replica may have returned the garbage, so this one has to catch up first.
   PREDA_CO_CHECK(co_await parts_.replica.read_barrier(deadline));
-  if (!is_supported()) co_return Result<void>{};
   const WriteEpoch epoch{parts_.state.write_epoch()};
   const std::uint64_t index = parts_.state.applied_index();
   for (bool is_first = true; is_leader() && env_.clock.now() < deadline; is_first = false) {
@@ -214,29 +207,27 @@ Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline
   co_return make_error(ErrorCode::Unavailable, "the metadata journal is behind");
 }
 
-Task<Result<std::optional<cluster::JournalHealth>>> Journal::fetch_health(Instant deadline) {
+Task<Result<cluster::JournalHealth>> Journal::fetch_health(Instant deadline) {
   if (is_leader()) co_return health();
-  PREDA_CO_TRY(const bool has_journal,
-               co_await parts_.meta.has_reached(feature::kMetadataJournal, deadline));
-  if (!has_journal) co_return std::optional<cluster::JournalHealth>{};
   const std::optional<NodeId> leader = parts_.replica.status().leader;
   if (!leader || leader == parts_.self) co_return health();
   const Request request;
   PREDA_CO_TRY(const Response response,
                co_await client_.call(*leader, rpc::MessageType::journal_health, request, deadline));
-  co_return response.health;
+  if (!response.health)
+    co_return make_error(ErrorCode::NotFound, "the leader has not reported the journal");
+  co_return *response.health;
 }
 
-Result<std::optional<cluster::JournalHealth>> Journal::health() const {
+Result<cluster::JournalHealth> Journal::health() const {
   if (!is_leader()) return make_error(ErrorCode::NotLeader, "only the leader writes the journal");
-  if (!is_supported()) return std::optional<cluster::JournalHealth>{};
   cluster::JournalHealth report;
   report.lag_seconds = static_cast<std::uint64_t>(appender_.lag() / 1s);
   report.problem = problem();
   report.is_overdue = obstacle() && appender_.lag() > kOverdueAfter;
   const std::shared_ptr<Tenure> tenure = appender_.tenure();
   if (!tenure || !tenure->is_audited) {
-    if (!report.problem.empty()) return std::optional{report};
+    if (!report.problem.empty()) return report;
     return make_error(ErrorCode::NotFound, "the leader is listing the journal");
   }
   report.is_overdue = report.is_overdue || tenure->has_damage;
@@ -249,7 +240,7 @@ Result<std::optional<cluster::JournalHealth>> Journal::health() const {
     report.index = tenure->index;
     report.checkpoint_ms = tenure->checkpoint_ms;
   }
-  return std::optional{report};
+  return report;
 }
 
 std::string Journal::problem() const {

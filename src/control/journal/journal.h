@@ -47,12 +47,10 @@ class Journal {
   std::uint64_t retained_after() const;
   // For repair::RepairOptions. Also succeeds if only garbage collection can make space.
   Task<Result<void>> wait_for_garbage(WriteEpoch newest, Instant deadline);
-  // From the leader. None below feature::kMetadataJournal. NotFound until a new leader has listed
-  // the journal.
-  Task<Result<std::optional<cluster::JournalHealth>>> fetch_health(Instant deadline);
+  // From the leader. NotFound until a new leader has listed the journal.
+  Task<Result<cluster::JournalHealth>> fetch_health(Instant deadline);
 
  private:
-  bool is_supported() const;
   bool is_leader() const;
   Task<Result<Response>> execute(NodeId peer, rpc::MessageType type, Buffer body, Instant deadline);
   Task<MetadataReport> report_metadata(JournalEnd end);
@@ -60,7 +58,7 @@ class Journal {
   std::optional<Error> obstacle() const;
   bool is_stalled() const;
   bool needs_space() const;
-  Result<std::optional<cluster::JournalHealth>> health() const;
+  Result<cluster::JournalHealth> health() const;
   std::string problem() const;
 
   Environment env_;

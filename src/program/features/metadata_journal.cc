@@ -44,8 +44,8 @@ Task<Result<FeatureHealth>> check_journal(journal::Journal* source, Instant dead
   const auto fetched = co_await source->fetch_health(deadline);
   // NotFound: a new leader has no problem to report, and no recovery point yet.
   if (!fetched && fetched.error().code != ErrorCode::NotFound) co_return fetched.error();
-  if (!fetched || !*fetched) co_return health;
-  const cluster::JournalHealth& journal = **fetched;
+  if (!fetched) co_return health;
+  const cluster::JournalHealth& journal = *fetched;
   if (!journal.problem.empty())
     health.findings.push_back({{.advice = &kJournalAdvice}, journal.problem, !journal.is_overdue});
   health.describe = [journal](api::Status& status) { status.journal = journal_status(journal); };

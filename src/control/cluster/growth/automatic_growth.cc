@@ -107,13 +107,7 @@ Task<void> AutomaticGrowth::choose_schemes(meta::Topology topology) {
     co_await scheme.choose_scheme(std::move(of_pool));
     if (ring.pool == usual->pool) rs_ = scheme.target_rs();
   }
-  if (!is_large_cluster(topology) || holder_count(*usual) < kLargeClusterNodes) {
-    is_large_ = false;
-  } else if (!is_large_) {
-    const auto is_supported =
-        co_await meta_.has_reached(feature::kLargeClusterDefaults, env_.clock.now() + kTimeout);
-    is_large_ = is_supported && *is_supported;
-  }
+  is_large_ = is_large_cluster(topology) && holder_count(*usual) >= kLargeClusterNodes;
 }
 
 Task<NodeStatuses> AutomaticGrowth::ask_all(const std::vector<NodeRecord>& nodes) {

@@ -88,8 +88,6 @@ Task<Result<void>> LateChunks::run_once() {
 // Not when a job is at it, and not when an operator has cancelled the last one or it has failed.
 Task<bool> LateChunks::has_late_chunks() {
   const Instant deadline = env_.clock.now() + kCallTimeout;
-  const auto state = co_await meta_.cluster_state(deadline);
-  if (!state || state->feature_level < feature::kOldRingQuery) co_return false;
   const auto jobs = co_await meta_.jobs(deadline);
   if (!jobs) co_return false;
   const auto last = std::find_if(jobs->rbegin(), jobs->rend(), [](const JobRecord& job) {

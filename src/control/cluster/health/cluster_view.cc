@@ -139,7 +139,7 @@ void note_joining_nodes(const meta::Topology& topology, ClusterReport& report) {
 void note_time_agreement(const TimeAgreement& agreement, const Registry& registry,
                          ClusterReport& report) {
   const meta::ClusterState& state = *report.state;
-  if (state.feature_level < feature::kSafeTime || state.is_time_agreed) return;
+  if (state.is_time_agreed) return;
   std::vector<NodeId> voters;
   for (const NodeReport& node : report.nodes) {
     if (node.is_voter) voters.push_back(node.id);
@@ -453,7 +453,7 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
 Task<void> ClusterView::read_metadata(ClusterReport* report, Instant deadline) {
   auto state = co_await node_.meta.cluster_state(deadline);
   if (!state) co_return;
-  if (!state->unsettled_nodes.empty() && state->feature_level >= feature::kOldRingQuery) {
+  if (!state->unsettled_nodes.empty()) {
     const auto old = co_await node_.meta.old_rings(deadline);
     if (old) state->unsettled_nodes = old->departed;
   }

@@ -44,7 +44,6 @@ std::string describe_space(const shard::DriveInfo& drive) {
                        size_text(status.capacity_bytes), size_text(shard::kDriveReserveBytes));
   std::string text = fmt::format("Shard files use {} of the {} available to it",
                                  size_text(status.used_bytes), size_text(status.capacity_bytes));
-  // Older nodes do not report reclaimable space.
   if (status.reclaimable_bytes > 0)
     text += fmt::format(", and {} are reclaimable", size_text(status.reclaimable_bytes));
   if (unused_bytes(status) < 2 * shard::kDriveReserveBytes)

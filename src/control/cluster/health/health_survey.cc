@@ -49,7 +49,6 @@ Task<ClusterReport> HealthSurvey::fetch(SelfReportRequest request) {
   co_return report;
 }
 
-// The request does not wait for a feature level: an older node rejects it as unsupported.
 Task<void> HealthSurvey::collect(NodeId node, SelfReportRequest request, Responses* responses) {
   BufferChain body{Buffer::take(encode_json(request))};
   const auto response =

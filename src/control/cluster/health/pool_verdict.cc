@@ -35,8 +35,8 @@ constexpr Advice kUncheckedDataAdvice{
     "heal status", true};
 constexpr Advice kBalancingAdvice{
     "balancing_available",
-    "Enable balancing when the cluster has feature level 22. It moves data in the background. To "
-    "keep the current weights, set it to `off`.",
+    "Enable balancing, which moves data in the background. To keep the current weights, set "
+    "it to `off`.",
     "cluster set --balancing on"};
 
 bool has_room(const shard::DriveInfo& drive) {

@@ -206,12 +206,7 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
   std::size_t all_drives = 0;
   for (const NodeReport& node : report.nodes) all_drives += working_drives(node);
   const repair::RepairSettings& settings = *report.repair_settings;
-  const bool has_budgets = report.state->feature_level >= feature::kDistributedRepair;
-  // Without budgets, repair has a quarter of its limit while clients are active.
-  const std::uint64_t limit =
-      has_budgets
-          ? settings.heal_bytes_per_second.value_or(0)
-          : settings.heal_bytes_per_second.value_or(repair::HealOptions{}.bytes_per_second) / 4;
+  const std::uint64_t limit = settings.heal_bytes_per_second.value_or(0);
   const auto budget_seconds = [&](const repair::DriveUse& use, std::size_t drives) {
     return repair::DriveBudget::seconds_for(use, drives, settings.drive_bytes_per_second);
   };
@@ -225,7 +220,6 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report) {
       const auto written = static_cast<double>(drive.status.live_bytes);
       const double read = written * widest->data_shards;
       if (limit > 0) seconds = std::max(seconds, read / static_cast<double>(limit));
-      if (!has_budgets) continue;
       seconds = std::max({seconds, budget_seconds({node.id, 0, written}, own - 1),
                           budget_seconds({node.id, read, 0}, sources),
                           refill_seconds(written, shard_bytes, own - 1, drive_speed)});

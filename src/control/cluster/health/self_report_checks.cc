@@ -56,8 +56,6 @@ void add_self_reports(ClusterReport& report,
     const Result<SelfReport>& response = found->second;
     if (response)
       node.own = *response;
-    else if (response.error().code == ErrorCode::Unsupported)
-      node.lacks_self_reports = true;
     else
       node.self_report_problem = failure_text(response.error());
   }
@@ -97,10 +95,6 @@ void explain_self_reports(const ClusterReport& report, Verdict& verdict) {
     if (node.self_report_problem)
       verdict.add_reason({ProblemKind::unknown, node.name},
                          unknown_text(subject, *node.self_report_problem));
-    // A rolling upgrade waits for a healthy cluster after each node.
-    if (node.lacks_self_reports)
-      verdict.add_warning({ProblemKind::node_outdated, node.name},
-                          subject + " are not checked, because it runs an older release");
     if (node.own && node.own->reached_connection_limit != 0)
       verdict.add_warning(
           {.node = node.name, .advice = &kConnectionLimitAdvice},

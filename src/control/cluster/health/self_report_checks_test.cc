@@ -59,13 +59,10 @@ TEST_F(SelfReports, the_problems_of_other_nodes_degrade_the_cluster) {
   EXPECT_EQ(verdict().failures_left, 0U);
 }
 
-TEST_F(SelfReports, a_missing_report_is_unknown_but_an_older_release_only_a_warning) {
+TEST_F(SelfReports, a_missing_report_is_unknown) {
   of(2) = make_error(ErrorCode::TimedOut, "late");
   EXPECT_EQ(verdict().causes.at(verdict().reasons.at(0)).kind, ProblemKind::unknown);
   EXPECT_EQ(verdict().failures_left, 0U);
-  of(2) = make_error(ErrorCode::Unsupported, "unknown type");
-  EXPECT_EQ(verdict().state, State::healthy);
-  EXPECT_EQ(verdict().warnings.size(), 1U);
 }
 
 TEST_F(SelfReports, a_node_at_its_connection_limit_causes_only_a_warning) {

@@ -62,14 +62,13 @@ struct NodeReport {
   std::vector<shard::DriveInfo> drives;  // empty: of a version that did not tell
   repair::UpkeepStatus upkeep;           // of its own drives
   repair::HealStatus heal;
-  std::uint64_t node_digest = 0;        // of the nodes it knows; 0: of a version that did not tell
+  std::uint64_t node_digest = 0;        // of the nodes it knows; 0: unknown
   std::optional<Duration> clock_ahead;  // of those of most nodes; none: not known
   LaneStatus lane;
   Duration uptime{};  // zero: unknown
   // HealthSurvey sets one of these for a node that is up.
   std::optional<SelfReport> own;
   std::optional<std::string> self_report_problem;
-  bool lacks_self_reports = false;  // it runs an older release
 };
 
 // Between two running nodes, by name.
@@ -202,7 +201,7 @@ struct Verdict {
 // Rounded down to one unit, such as "59 min".
 std::string duration_text(Duration duration);
 std::string failure_text(const Error& error);  // without the name of its code
-// Nodes of all releases report errors as text. Their code would read like the cluster's state.
+// Nodes report errors as text. Their code would read like the cluster's state.
 void remove_error_codes(std::string& text);
 std::string unknown_text(std::string_view subject, std::string_view failure);
 

@@ -74,8 +74,6 @@ std::optional<std::string> scheme_obstacle(const ClusterReport& report, const ri
 
 std::optional<std::string> placement_obstacle(const ClusterReport& report) {
   const meta::ClusterState& state = *report.state;
-  if (state.feature_level < feature::kPlacementCheck)
-    return "the placement of existing chunks is verified only from feature level 12";
   if (state.misplaced_count > 0)
     return fmt::format("{} {} too many shards in one zone{}", state.misplaced_count,
                        state.misplaced_count == 1 ? "chunk has" : "chunks have", in_pool(report));
@@ -177,7 +175,7 @@ void judge_zones(const ClusterReport& report, Verdict& verdict) {
   if (const auto reason = placement_obstacle(report)) {
     if (state.misplaced_count == 0) return warn(ProblemKind::zone_placement, *reason);
     const std::string text = "the cluster may not survive the loss of a zone: " + *reason;
-    if (state.has_strict_zones || state.feature_level < feature::kStrictZones)
+    if (state.has_strict_zones)
       verdict.add_reason({ProblemKind::zone_placement}, text);
     else
       verdict.add_reason({.advice = &kLenientZonesAdvice}, text);

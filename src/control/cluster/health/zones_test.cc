@@ -9,7 +9,6 @@ namespace {
 // One node for each letter, which names its zone. The first three vote.
 ClusterReport in_zones(const std::string& zones) {
   ClusterReport report = three_nodes();
-  report.state->feature_level = kBuildFeatureLevel;
   report.state->is_placement_checked = true;
   for (std::uint32_t i = 0; i < zones.size(); ++i) {
     if (i >= 3) report.nodes.push_back(report.nodes.front());
@@ -45,8 +44,6 @@ TEST(Zones, status_states_a_zone_failure_only_if_data_and_voters_tolerate_it) {
   report.state->misplaced_count = 0;
   report.state->is_placement_checked = false;
   expect_zone_warning(report, "being verified");
-  report.state->feature_level = FeatureLevel::eleventh;
-  expect_zone_warning(report, "feature level 12");
 }
 
 TEST(Zones, a_node_that_is_down_uses_up_the_tolerance_of_a_zone_with_two_shards) {

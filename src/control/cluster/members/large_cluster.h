@@ -4,7 +4,6 @@
 #include <set>
 
 #include "meta/topology_service.h"
-#include "model/feature_level.h"
 #include "model/rs_scheme.h"
 
 // The defaults of a large cluster tolerate the failure of two nodes, and leave a node to rebuild

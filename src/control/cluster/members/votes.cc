@@ -221,11 +221,8 @@ Task<Result<std::size_t>> Votes::wanted(std::size_t voters, bool is_large, Insta
   }
   const std::size_t count = *stored;
   if (!is_large || count != kVotersMin) co_return count;
-  // An older node would not record that an operator chose the count.
-  PREDA_CO_TRY(const bool is_supported,
-               co_await meta_.has_reached(feature::kLargeClusterDefaults, deadline));
   PREDA_CO_TRY(const auto is_chosen, co_await kIsVoterCountChosen.get(meta_, deadline));
-  if (!is_supported || is_chosen) co_return count;
+  if (is_chosen) co_return count;
   meta::SettingChange raise{kVoterCount.key(), std::to_string(count),
                             std::to_string(kLargeClusterVoters)};
   PREDA_CO_CHECK(co_await meta_.change_setting(std::move(raise), deadline));

@@ -19,11 +19,6 @@ constexpr Duration kStepTimeout = 10s;
 Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string removed,
                                Instant deadline) {
   PREDA_CO_TRY(const NodeId id, parse_node_id(removed));
-  PREDA_CO_TRY(const meta::ClusterState state, co_await meta.cluster_state(deadline));
-  if (state.feature_level < feature::kDriveReuse)
-    co_return make_error(ErrorCode::Conflict,
-                         "reusing the drives of a removed node requires feature level 4; "
-                         "`predastore status` shows what blocks the upgrade");
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(deadline));
   const auto found = std::ranges::find(topology.nodes, id, &NodeRecord::node);
   if (found == topology.nodes.end())

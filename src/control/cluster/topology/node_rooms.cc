@@ -58,19 +58,12 @@ ring::Rooms empty_rooms(const ClusterReport& report) {
   const auto may_return = [](const shard::DriveInfo& drive) {
     return !is_in_service(drive) && !drive.is_leaving;
   };
-  // Older nodes report no size, and all nodes need the same measure.
-  const bool lacks_sizes = std::ranges::any_of(report.nodes, [](const NodeReport& node) {
-    return std::ranges::any_of(node.drives, [](const shard::DriveInfo& drive) {
-      return is_in_service(drive) && drive.status.size_bytes == 0;
-    });
-  });
   ring::Rooms rooms;
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up || std::ranges::any_of(node.drives, may_return)) continue;
     for (const shard::DriveInfo& drive : node.drives) {
       const shard::SpaceLimits limits =
-          lacks_sizes ? own_limits(report, node, drive.status)
-                      : limits_at(report, shard::nominal_bytes(drive.status, node.drives));
+          limits_at(report, shard::nominal_bytes(drive.status, node.drives));
       if (is_in_service(drive) && limits.full_bytes > 0)
         rooms[node.id].push_back({limits.full_bytes, limits.near_full_bytes});
     }

@@ -32,7 +32,6 @@ TEST_F(NodeRooms, the_free_space_of_a_shared_file_system_counts_once) {
   EXPECT_EQ(gibibytes(empty_rooms(report_)), 200U);
   EXPECT_EQ(gibibytes(free_rooms(report_)), 170U);
   for (shard::DriveInfo& drive : node_.drives) drive.status.file_system = 7;
-  EXPECT_EQ(gibibytes(empty_rooms(report_)), 120U);
   EXPECT_EQ(gibibytes(free_rooms(report_)), 90U);
 }
 

@@ -121,7 +121,6 @@ Task<Result<PoolFollower::Facts>> PoolFollower::follow(bool may_narrow) {
   for (int round = 0; round < kFollowRoundsMax; ++round) {
     PREDA_CO_TRY(Facts facts, co_await fetch_facts());
     if (!repair::involves_pools(facts.topology, count_drives(facts.statuses))) co_return facts;
-    PREDA_CO_CHECK(co_await meta_.require_level(feature::kPools, "A pool", deadline()));
     PREDA_CO_TRY(facts.buckets, co_await meta_.list_buckets(deadline()));
     Result<bool> changed = co_await change_rings(&facts, may_narrow && round == 0);
     if (changed && !*changed) changed = co_await leave_default(&facts);
@@ -197,10 +196,7 @@ Task<Result<bool>> PoolFollower::leave_default(const Facts* facts) {
   }
   if (!chosen.is_default()) co_return is_changed;
   meta::PoolChange change{.pool = *substitute, .takes_new_buckets = true};
-  PREDA_CO_TRY(const bool has_defaults,
-               co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
-  if (has_defaults && !facts->topology.pools.is_chosen)
-    change.defaults = facts->topology.pools.defaults;
+  if (!facts->topology.pools.is_chosen) change.defaults = facts->topology.pools.defaults;
   PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
   telemetry::log_info("selected a pool for new buckets, because no drive is in the pool default",
                       {{"pool", substitute->name()}});
@@ -212,9 +208,6 @@ Task<Result<bool>> PoolFollower::change_defaults(const Facts* facts) {
       plan_pool_defaults(facts->topology, facts->statuses, is_rs_automatic_);
   if (!change.takes_new_buckets && change.defaults == facts->topology.pools.defaults)
     co_return false;
-  PREDA_CO_TRY(const bool is_supported,
-               co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
-  if (!is_supported) co_return false;
   PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
   if (change.takes_new_buckets)
     telemetry::log_info("selected a pool with redundancy for new buckets",

@@ -171,8 +171,7 @@ Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
   const RingRecord& base = before && before->ring.epoch == current.epoch ? before->ring : current;
   StagedRing& staged = view.staged.emplace();
   PREDA_CO_TRY(staged.ring, with_assignment(base, node.node, assignment));
-  PREDA_CO_TRY(const bool has_pins, co_await meta.has_reached(feature::kBalancing, deadline()));
-  if (has_pins) record_pin(staged.ring, node.node, assignment);
+  record_pin(staged.ring, node.node, assignment);
   if (is_balancing) undo_staged_fit(staged.ring, current);
   PREDA_CO_TRY(const auto rings,
                co_await fetch_derived(clock, meta, fitter, view.topology, staged.ring));

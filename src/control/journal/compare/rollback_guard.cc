@@ -92,7 +92,7 @@ Task<Result<void>> RollbackGuard::compare() {
   if (const Cutoff unstored = parts_.appender.unstored_cutoff()) {
     PREDA_CO_CHECK(co_await store(*unstored));
     parts_.appender.set_unstored_cutoff(std::nullopt);
-  } else if (!cutoff && is_complete && parts_.state.feature_level() >= feature::kJournalGuard) {
+  } else if (!cutoff && is_complete && parts_.state.feature_level() >= kLowestServedLevel) {
     const std::uint64_t newest = evidence.catalog.newest_history().value();
     constexpr auto kEverything = std::numeric_limits<std::int64_t>::max();
     const meta::JournalCutoff first{newest == 0 ? 0 : newest - 1, kEverything, kEverything, true};
@@ -129,6 +129,7 @@ Task<RollbackGuard::Evidence> RollbackGuard::collect(std::vector<NodeId> nodes) 
   std::vector<DriveAddress> drives;
   for (const auto& [node, response] : responses) {
     if (!response) {
+      // This check also runs during an upgrade, beside releases without a journal.
       evidence.has_absent_nodes |= response.error().code != ErrorCode::Unsupported;
       continue;
     }

@@ -12,7 +12,7 @@
 #include "journal/storage/metadata_report.h"
 #include "rpc/rpc.h"
 
-// From feature::kMetadataJournal on. A body is `json:string`, followed by the contents of a file.
+// A body is `json:string`, followed by the contents of a file.
 namespace predastore::journal {
 
 // The requests of `meta restore`, which belongs to no Raft group.
@@ -32,7 +32,7 @@ struct Request {
   std::optional<std::string> objection{};   // from the leader: see cluster::LeaderGate
   std::optional<JournalEnd> journal_end{};  // from a recovery, which requests a MetadataReport
   BufferChain file{};
-  // With journal_health, from feature::kJournalGuard on. The response is then empty or an error.
+  // With journal_health. The response is then empty or an error.
   std::optional<bool> flush{};                  // write all committed entries first
   std::optional<std::uint64_t> leaving_node{};  // may `drive` of this node leave? 0: all its drives
   // With journal_health: may the sender write this piece of an interrupted checkpoint? A file name.
@@ -71,7 +71,7 @@ struct Response {
   std::optional<MetadataReport> metadata{};
   BufferChain file{};
   std::optional<bool> needs_flush{};           // the node is stopping, and its flush has not ended
-  std::optional<bool> may_continue{};          // for `next_piece`, which older releases ignore
+  std::optional<bool> may_continue{};          // for `next_piece`; 0.7.0 requires it
   std::optional<std::string> unwrapped_key{};  // Base64
 };
 BOOST_DESCRIBE_STRUCT(Response, (),

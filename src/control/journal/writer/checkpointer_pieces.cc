@@ -113,11 +113,8 @@ Task<Result<void>> Checkpointer::confirm_piece(PieceName name) {
   if (!leader || leader == parts_.client.self() || is_stopping())
     co_return make_error(ErrorCode::NotLeader, "the leader is changing");
   const Request request{.next_piece = file_name_of({name, ShardRole{0}})};
-  PREDA_CO_TRY(const Response response,
-               co_await parts_.client.call(*leader, rpc::MessageType::journal_health, request,
-                                           env_.clock.now() + kPermissionTimeout));
-  if (!response.may_continue.value_or(false))
-    co_return make_error(ErrorCode::Unsupported, "the leader runs an older release");
+  PREDA_CO_CHECK(co_await parts_.client.call(*leader, rpc::MessageType::journal_health, request,
+                                             env_.clock.now() + kPermissionTimeout));
   co_return Result<void>{};
 }
 
