@@ -115,7 +115,7 @@ class Command {
   }
   Option on_off(Text name, std::optional<bool>& field, Text help);
   Option flag(Text name, bool& field, Text help);
-  // Without the flag the request omits the field, which older servers may reject.
+  // Without the flag the request omits the field.
   Option flag(Text name, std::optional<bool>& field, Text help, bool value = true);
   void ignore_flags(Text names);
   // A positional list that receives the words after "--" unchanged. Only for a top-level command.

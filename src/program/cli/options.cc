@@ -38,7 +38,6 @@ bool is_bucket_path(const std::string& name) {
          name.find_first_not_of(kAllowed) == std::string::npos && name.front() != '.';
 }
 
-// Servers of earlier releases do not report the state.
 bool was_versioned(const api::Bucket& bucket) {
   return !bucket.versioning.empty() && bucket.versioning != "off";
 }
@@ -331,8 +330,7 @@ Result<std::uint32_t> parse_rebuild_seconds(const std::string& text) {
 
 int cluster_show(const ClusterChoice& cluster) {
   auto reply = call_cluster(cluster, api::kGetCluster);
-  if (reply.body.feature_level < static_cast<std::uint32_t>(feature::kGatewaySettings))
-    return print_settings(cluster, reply);
+  if (reply.exit_code != kExitOk) return print_settings(cluster, reply);
   const auto shared = call_cluster(cluster, api::kGetSharedSettings);
   if (shared.exit_code != kExitOk) return shared.exit_code;
   if (cluster.is_json()) {

@@ -75,7 +75,6 @@ class UndeclaredPublicWatch final : public PeriodicTask {
     follow_file();
     const Instant deadline = host_.env.clock.now() + 3s;
     PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
-    if (!state->is_enabled()) co_return Result<void>{};
     for (std::size_t i = 0; i < std::min(buckets_.size(), kBucketsPerRun) && !is_stopping(); ++i) {
       auto next = buckets_.upper_bound(last_);
       if (next == buckets_.end()) next = buckets_.begin();

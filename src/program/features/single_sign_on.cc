@@ -79,7 +79,7 @@ class SignOnWatch final : public PeriodicTask {
     return !undeclared_.empty() || !watched_.discovery_url.empty();
   }
 
-  // The task repeats this after a failure, for example until an upgrade has finished.
+  // The task repeats this after a failure.
   Task<void> declare() {
     if (!has_variables()) co_return;
     const node::ApplyFile* file = config().startup.apply_file.get();
@@ -227,11 +227,11 @@ void attach_single_sign_on(Registry& registry, const Host& host, Shared& shared)
                       "Show the settings of single sign-on, and check the provider."),
       route<set_sso>(api::kSetSso, Audience::operators, "predastore:SetSso",
                      "Set the provider through which people sign in.",
-                     {.feature = feature::kSingleSignOn, .sessions = Sessions::never}),
+                     {.sessions = Sessions::never}),
       route<remove_sso>(
           api::kRemoveSso, Audience::operators, "predastore:SetSso",
           "Turn single sign-on off. This suspends the keys, links and sessions of all people.",
-          {.feature = feature::kSingleSignOn, .status = 204, .sessions = Sessions::never}),
+          {.status = 204, .sessions = Sessions::never}),
   };
   auto& watch = registry.create<SignOnWatch>(host);
   shared.declare_sign_on = std::bind_front(&SignOnWatch::declare, &watch);

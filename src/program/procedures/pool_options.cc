@@ -11,7 +11,6 @@
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
-#include "model/feature_level.h"
 #include "procedures/ranges.h"
 #include "shard/drives/drive_identity.h"
 
@@ -65,11 +64,6 @@ Result<PoolOptions> PoolOptions::parse(const std::vector<std::string>& items) {
   return options;
 }
 
-bool PoolOptions::has_labels() const {
-  const auto is_label = [](const std::optional<Pool>& pool) { return pool && !pool->is_default(); };
-  return is_label(of_others) || std::ranges::any_of(drives, is_label, &node::DriveEntry::pool);
-}
-
 std::optional<Pool> PoolOptions::pool_of(const std::string& directory) const {
   const auto found =
       std::ranges::find(drives, drives::absolute_path(directory), &node::DriveEntry::directory);
@@ -94,16 +88,6 @@ Result<void> check_writable(const std::string& directory) {
       ErrorCode::Io,
       fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
                   reason, ::getuid()));
-}
-
-Result<void> check_pool_support(std::uint32_t feature_level) {
-  constexpr auto kRequired = static_cast<std::uint32_t>(feature::kPools);
-  if (feature_level >= kRequired) return {};
-  return make_error(
-      ErrorCode::Conflict,
-      fmt::format("pools require feature level {}, but the cluster has {}. Join "
-                  "without pools, and add their drives after the upgrade is finalized",
-                  kRequired, feature_level));
 }
 
 Result<void> check_pool_drives(const PoolOptions& options, const std::string& home) {

@@ -15,7 +15,6 @@ struct PoolOptions {
   // Each item is NAME=DIR, which may have ranges, or NAME. InvalidArgument.
   static Result<PoolOptions> parse(const std::vector<std::string>& items);
 
-  bool has_labels() const;  // other than `default`
   std::optional<Pool> pool_of(const std::string& directory) const;
   // The [[drive]] sections of a new node. None if it needs none.
   std::vector<node::DriveEntry> sections(const std::string& data_dir) const;
@@ -29,10 +28,6 @@ using DirectoryPools = std::map<std::string, std::optional<Pool>>;
 
 // Whether this user can create or change the directory.
 Result<void> check_writable(const std::string& directory);
-
-// For a node with labels that joins a cluster of this feature level. A label would prevent the
-// node's downgrade, and older nodes would assign it shards that it cannot store.
-Result<void> check_pool_support(std::uint32_t feature_level);
 
 // For a new node whose files are in `home`. The first changes nothing. The second creates the
 // directories, and gives them to the owner of `home`. It returns a warning line for each new one.

@@ -29,8 +29,7 @@ std::string key_owner_text(const api::Key& key) {
 
 std::string key_limit_text(const api::Key& key) {
   if (key.standby == true) return "all buckets and secrets";
-  if (key.policy) return admin::describe_policy(*key.policy);
-  return key.has_policy == true ? "a key policy" : "-";  // older servers omit the document
+  return key.policy ? admin::describe_policy(*key.policy) : "-";
 }
 
 // Unfiltered, to keep the policies' line breaks. Table escapes its cells.
@@ -137,7 +136,7 @@ struct NewKey {
   std::string secret_variable{};
 };
 
-// Sets only the fields that were specified. Older servers reject the others.
+// Sets only the fields that were specified.
 Result<api::CreateKey> key_request(const AccessArguments& given, const NewKey& wanted) {
   api::CreateKey request = wanted.request;
   if (given.account != api::kFirstAccount) request.account = given.account;

@@ -528,7 +528,6 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
                           .users = root.section("users", read_user),
                           .keys = root.section("keys", read_key),
                           .buckets = root.section("buckets", read_bucket)};
-  // Older servers reject the field, even if it is empty.
   if (auto targets = root.section("targets", read_target); !targets.empty())
     manifest.targets = std::move(targets);
   manifest.classes = root.optional_section("classes", read_class);

@@ -87,7 +87,7 @@ void note_literal_prefix(const auto& rule) {
                printable(*rule.prefix));
 }
 
-// Nullopt if the request is rejected, as by an older server. The change itself reports the cause.
+// Nullopt if the request is rejected. The change itself reports the cause.
 std::optional<api::RulePreview> fetch_rule_preview(const ClusterChoice& cluster,
                                                    const std::string& bucket,
                                                    const api::PreviewRule& request) {

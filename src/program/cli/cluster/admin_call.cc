@@ -14,7 +14,7 @@ namespace predastore::cli {
 
 namespace {
 
-// Older servers do not decode parameters, so the characters of their names stay as they are.
+// The characters of names need no encoding.
 std::string encode_path_parameter(std::string_view parameter) {
   constexpr access::NameRule kPlain{1, 1, "+=,.@_-:~"};
   std::string encoded;

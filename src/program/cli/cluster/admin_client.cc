@@ -86,11 +86,7 @@ class Questions {
     }
     if (const NodeView* shown = best_informed(views_)) {
       answer.json = shown->json;
-      const auto status = decode_response<api::Status>(shown->json);
-      answer.state = status.state;
-      if (!status.complete.has_value())
-        answer.warnings.emplace_back(
-            "certificates are not checked, because the responding node runs an older release");
+      answer.state = decode_response<api::Status>(shown->json).state;
     }
     // A single untrusted server may only have taken over the address of a removed node.
     answer.is_denied = views_.empty() && (is_client_rejected_ || untrusted_ == asked_.size());

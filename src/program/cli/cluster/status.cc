@@ -156,10 +156,10 @@ std::string transport_line(const api::Status& all) {
 }
 
 std::string journal_line(const api::Status& all) {
-  const bool is_supported =
-      all.feature_level >= static_cast<std::uint32_t>(feature::kMetadataJournal);
+  // A node without a leader reports no level.
+  const bool is_serving = all.feature_level >= static_cast<std::uint32_t>(kLowestServedLevel);
   if (!all.journal)
-    return is_supported ? "journal  the leader has not reported a recovery point\n" : "";
+    return is_serving ? "journal  the leader has not reported a recovery point\n" : "";
   if (!all.journal->recovery_point_ms)
     return "journal  no recovery point until a checkpoint of the metadata is complete\n";
   return fmt::format("journal  recovery point {} UTC{}\n",
@@ -258,7 +258,7 @@ std::string nobody_answers(const node::Config& config, const StatusAnswer& answe
   return encode_json(silent);
 }
 
-// Patching the text keeps the fields of newer servers, and adds these if an older one lacks them.
+// Patching the text keeps the fields of newer servers.
 struct StatusPatch {
   std::vector<std::string> warnings{};
   std::vector<api::FailingPath> failing_paths{};
@@ -359,7 +359,7 @@ std::string tolerance_text(const api::Status& all) {
 
 std::string rebuild_line(const api::Status& all) {
   if (!all.drive_rebuild_seconds) return {};
-  const char* fit = "";  // older nodes do not report it
+  const char* fit = "";
   if (const auto fits = all.drive_rebuild_fits)
     fit = *fits ? "; fits on the other drives" : "; does not fit until the drive is replaced";
   return fmt::format("rebuild  about {} for a failed drive, under client load{}\n",

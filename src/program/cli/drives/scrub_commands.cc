@@ -69,8 +69,7 @@ void print_scrubs(const api::ScrubList& list) {
               "DRIVE"};
   for (const api::DriveScrub& drive : scrub_rows(list)) {
     if (!drive.scrub) {
-      table.add(drive.node, "unknown", "-", "-", "-", "-",
-                drive.place + ": offline, or its node runs an older release");
+      table.add(drive.node, "unknown", "-", "-", "-", "-", drive.place + ": offline");
       continue;
     }
     const api::Scrub& scrub = *drive.scrub;
@@ -146,10 +145,8 @@ int start_scrubs(const ClusterChoice& cluster, const ScrubSelection& selected) {
   std::set<std::string> requested;
   for (const api::DriveScrub& drive : before.body.drives) {
     if (!drive.scrub) {
-      exit_code = fail(kExitFailed,
-                       fmt::format("cannot scrub drive {} of node {}: it is offline, or the node "
-                                   "runs an older release",
-                                   printable(drive.place), drive.node));
+      exit_code = fail(kExitFailed, fmt::format("cannot scrub drive {} of node {}: it is offline",
+                                                printable(drive.place), drive.node));
     } else if (requested.insert(drive.node).second) {
       const api::StartScrub request{selected.path.empty() ? "" : drive.place};
       const int code = call_cluster(cluster, api::kStartScrub, {drive.node}, request).exit_code;

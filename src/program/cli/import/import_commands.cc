@@ -101,7 +101,7 @@ void add_import_wait(Command& command, bool& waits) {
 
 CommandResult<void> wait_for_import_pass(ImportClient& client, const api::ImportList& before,
                                          const std::vector<std::string>& buckets) {
-  (void)client.call(api::kChangeImports, {"wake"});  // older servers neither need nor know it
+  (void)client.call(api::kChangeImports, {"wake"});  // only shortens the wait
   const Instant since = client.now();
   PassWatch watch{before};
   for (ProgressLine progress;; client.pause_polling(since)) {

@@ -138,7 +138,7 @@ Result<procedures::NodeFiles> files_of_new_node(const node::Config& like,
       files_like(like, procedures::entry_at(options.address, options.name), std::move(nodes));
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {options.address.host, "localhost"}));
   files.ca_pem = authority.cert_pem();
-  // Only nodes of release 0.1.0 require the file. Later ones read all keys from the metadata.
+  // The node reads all keys from the metadata, but `bench` and `watch` default to this file.
   if (auto root_key = crypto::load_key_file(like.root_key_file))
     files.root_key = *std::move(root_key);
   files.needs_root_key = files.root_key.has_value();

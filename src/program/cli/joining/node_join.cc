@@ -9,8 +9,6 @@
 #include <iterator>
 #include <thread>
 
-#include "admin/api/options.h"
-#include "admin/api/status.h"
 #include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
@@ -63,7 +61,6 @@ namespace fs = std::filesystem;
 
 constexpr std::int64_t kMillisecondsAnHour = 3'600'000;
 constexpr int kAnnouncementWaitSeconds = 60;
-constexpr int kLevelAttempts = 10;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kMachineBytes = 16;
 
@@ -130,7 +127,7 @@ Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const st
 }
 
 Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTokenOptions& options,
-                                         const api::NodeList& answer, const api::Cluster& cluster) {
+                                         const api::NodeList& answer) {
   procedures::JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
   // The cluster either replaces a node of this name, or rejects the token.
@@ -154,15 +151,9 @@ Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTok
   token.region = like.region;
   token.has_https = !like.s3_tls_certificate_file.empty();
   token.ca_pem = authority.cert_pem();
-  // Of the second version nothing is good for longer than the token.
-  const bool is_second = cluster.feature_level >= 2;
-  if (is_second) authority.set_end(token.expires_ms);
+  authority.set_end(token.expires_ms);  // the certificate must not outlive the token
   PREDA_TRY(token.certificate, authority.issue(token.node.id, {options.address.host, "localhost"}));
-  if (is_second) {
-    token.seal_key = random_bytes(crypto::kSealKeyBytes);
-  } else {
-    PREDA_TRY(token.root_key, node::load_root_key(like.root_key_file));
-  }
+  token.seal_key = random_bytes(crypto::kSealKeyBytes);
   return token;
 }
 
@@ -288,12 +279,7 @@ Result<void> set_old_copy_aside(const std::string& drive, NodeId old_node) {
 
 // When the cluster knows that they come: before, it might take their shards for leftovers. A drive
 // that is broken holds up no other one.
-Result<void> take_old_drives(const OldDrives& old, const procedures::JoinToken& token,
-                             const api::JoinedNode& joined) {
-  if (!joined.drives_of)
-    return make_error(ErrorCode::Unsupported,
-                      "the cluster's release does not support --drives-of. Upgrade the cluster and "
-                      "repeat the command");
+Result<void> take_old_drives(const OldDrives& old, const procedures::JoinToken& token) {
   ProductionHost host{1};
   for (const node::DriveEntry& drive : old.drives) {
     const shard::DriveHandover handover{token.cluster, old.node, token.node.id, drive.directory};
@@ -328,26 +314,6 @@ Error join_rejection(const AdminAnswer& answer) {
                     "the cluster rejected the join: " + reason);
 }
 
-// Precedes the claim, so that the token stays valid.
-Result<void> check_cluster_has_pools(const std::string& config_file,
-                                     const procedures::JoinToken& token) {
-  PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
-  config.nodes = token.peers;
-  ProductionHost host{1};
-  for (int attempt = 0; attempt < kLevelAttempts; ++attempt) {
-    PREDA_TRY(const AdminAnswer answer, call_admin(host, config, api::kGetStatus));
-    if (answer.status >= 400) return join_rejection(answer);
-    // A node without a leader reports no level.
-    if (const auto level = decode_response<api::Status>(answer.body).feature_level)
-      return procedures::check_pool_support(*level);
-    std::ranges::rotate(config.nodes, config.nodes.begin() + 1);
-    std::this_thread::sleep_for(1s);
-  }
-  return make_error(ErrorCode::Unavailable,
-                    "cannot check that the cluster supports pools. See `predastore status` on one "
-                    "of its nodes, and repeat the command");
-}
-
 class HostJoinSite final : public procedures::JoinSite {
  public:
   HostJoinSite(const procedures::JoinPlan& plan, const std::optional<OldDrives>& old,
@@ -363,11 +329,8 @@ class HostJoinSite final : public procedures::JoinSite {
     return confirm_token_address(token_.node, is_confirmed_);
   }
 
-  Result<void> prepare(const std::string& config_file) override {
+  Result<void> prepare() override {
     PREDA_CHECK(procedures::give_to_service(directory_));
-    if (pools_.has_labels()) {
-      PREDA_CHECK(check_cluster_has_pools(config_file, token_));
-    }
     PREDA_TRY(const std::string warnings, procedures::prepare_pool_drives(pools_, directory_));
     fmt::print(stderr, "{}", warnings);
     return {};
@@ -378,12 +341,12 @@ class HostJoinSite final : public procedures::JoinSite {
     PREDA_TRY(const AdminAnswer answer, send_claim(config_file, token_, machine, false, drives_of));
     if (answer.status >= 500) return make_error(ErrorCode::Internal, answer.error());
     if (answer.status >= 400) return join_rejection(answer);
-    joined_ = decode_response<api::JoinedNode>(answer.body);
-    return from_base64(joined_.identity.value_or("")).value_or("");
+    const auto joined = decode_response<api::JoinedNode>(answer.body);
+    return from_base64(joined.identity.value_or("")).value_or("");
   }
 
   Result<void> take_drives() override {
-    return old_ ? take_old_drives(*old_, token_, joined_) : Result<void>{};
+    return old_ ? take_old_drives(*old_, token_) : Result<void>{};
   }
 
   void confirm(const std::string& config_file, const std::string& machine) override {
@@ -401,7 +364,6 @@ class HostJoinSite final : public procedures::JoinSite {
   const std::optional<OldDrives>& old_;
   const procedures::PoolOptions& pools_;
   bool is_confirmed_;
-  api::JoinedNode joined_{};
 };
 
 Result<void> join(const procedures::JoinToken& token, const std::string& directory,
@@ -467,10 +429,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
                             like.cluster_address, options.address.host));
   const auto answer = fetch_announced_nodes(cluster, like);
   if (answer.exit_code != 0) return answer.exit_code;
-  const auto settings = call_cluster(cluster, api::kGetCluster);
-  if (settings.exit_code != 0) return settings.exit_code;
-  PREDA_TRY_EXIT(kExitFailed, const auto token,
-                 make_token(like, options, answer.body, settings.body));
+  PREDA_TRY_EXIT(kExitFailed, const auto token, make_token(like, options, answer.body));
   PREDA_TRY_EXIT(kExitUsage, const auto line, procedures::encode_join_token(token));
   // Before the node is registered: a token that could not be written would leave a name in use.
   // An earlier token stays in its file until the cluster has replaced it.
@@ -481,9 +440,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   api::PutNode body;
   body.token = token.number;
   body.expires_ms = token.expires_ms;
-  if (!token.seal_key.empty()) {
-    PREDA_CHECK_EXIT(kExitFailed, add_identity(like, token, options, body));
-  }
+  PREDA_CHECK_EXIT(kExitFailed, add_identity(like, token, options, body));
   const int registered = register_node(cluster, token.node, std::move(body));
   if (registered != kExitOk) {
     if (creates_file) ::unlink(options.out.c_str());

@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "admin/api/options.h"
 #include "admin/api/topology.h"
 #include "base/json/codec.h"
 #include "base/text.h"
@@ -217,12 +216,6 @@ class Discovery {
     }
     if (role.members.empty()) co_return peer_error(listed);
     if (is_registered) co_return role;
-    if (settings_.pools.has_labels()) {
-      PREDA_CO_TRY(const auto cluster, co_await call_peer(peer, admin::api::kGetCluster.path, {}));
-      if (cluster.head.status != 200) co_return peer_error(cluster);
-      PREDA_CO_CHECK(
-          procedures::check_pool_support(body_of<admin::api::Cluster>(cluster).feature_level));
-    }
     // A member that has moved keeps the name of its first host.
     if (std::ranges::count(role.members, candidate_.name, &node::NodeEntry::name) > 0) {
       role.self.name = candidate_.name =

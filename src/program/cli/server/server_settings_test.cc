@@ -300,13 +300,5 @@ TEST(ServerVariables, pools_label_directories_and_add_further_ones) {
               HasSubstr("NAME=DIR"));
 }
 
-TEST(ServerVariables, only_labels_need_the_feature_level_of_pools) {
-  EXPECT_FALSE(procedures::PoolOptions::parse({"default", "default=/a"})->has_labels());
-  EXPECT_TRUE(procedures::PoolOptions::parse({"ssd"})->has_labels());
-  EXPECT_TRUE(procedures::PoolOptions::parse({"default=/a", "hdd=/b"})->has_labels());
-  EXPECT_FALSE(procedures::check_pool_support(21));
-  EXPECT_TRUE(procedures::check_pool_support(22));
-}
-
 }  // namespace
 }  // namespace predastore::cli

@@ -53,9 +53,6 @@ class BundlePolicyTask final : public PeriodicTask {
   Task<Result<drives::BundlePolicy>> fetch_policy(Instant deadline) {
     PREDA_CO_TRY(meta::Topology topology, co_await host_.meta.topology(deadline));
     if (topology.nodes.empty()) co_return drives::BundlePolicy::unknown;
-    PREDA_CO_TRY(const bool is_final,
-                 co_await host_.meta.has_reached(feature::kKeyBundles, deadline));
-    if (!is_final) co_return drives::BundlePolicy::may_downgrade;
     if (host_.saver.bundle().key_id().empty()) {
       // May be outdated after a start. If other pools have all data, no bucket may ever use it.
       if (!topology.has_pools() || topology.schemes.empty())

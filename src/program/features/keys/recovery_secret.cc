@@ -183,8 +183,7 @@ Task<Result<api::RecoverySecret>> confirm_recovery_secret(const SecretCall& call
 
 std::span<const admin::FeatureRoute<SecretParts>> recovery_secret_routes() {
   // The holder of the secret gets all keys, so no IAM policy can grant these.
-  static constexpr RouteOptions kCertificateOnly{.feature = feature::kRecoverySecret,
-                                                 .sessions = Sessions::never};
+  static constexpr RouteOptions kCertificateOnly{.sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<get_recovery_secret>(
           api::kGetRecoverySecret, Audience::operators, "predastore:GetRecoveryKit",
@@ -249,8 +248,7 @@ Task<Result<void>> record_supplied_keys(const admin::FeatureCall<Shared>& call,
 bool reports_recovery_secret(const Host& host, const Shared& shared) {
   const node::Config& config = host.options.config;
   if (!config.is_saved_on_drives) return false;
-  if (shared.recovery->kit().exists()) return true;
-  return !is_demo_node(config) && host.meta.known_level() >= feature::kRecoverySecret;
+  return shared.recovery->kit().exists() || !is_demo_node(config);
 }
 
 bool is_demo_node(const node::Config& config) {

@@ -299,8 +299,6 @@ Task<Result<bool>> is_lost_in_keyrings(const KeyCall& call, kms::VersionName nam
     co_return kms_conflict(
         fmt::format("node {} may have master key {}:{}, but did not respond. Start or remove it",
                     down, name.key, name.version));
-  PREDA_CO_CHECK(co_await call.meta.require_level(feature::kLostMasterKeys,
-                                                  "writing off a master key", call.deadline()));
   co_return true;
 }
 
@@ -311,8 +309,7 @@ Task<Result<void>> wait_for_journal_key(const KeyCall& call, kms::VersionName na
   const Instant deadline = call.deadline(kKmsTimeout / 2);
   while (call.env.clock.now() < deadline) {
     const auto health = co_await call.feature.journal->fetch_health(deadline);
-    if (health && !*health) co_return Result<void>{};
-    const cluster::JournalHealth journal = health ? **health : cluster::JournalHealth{};
+    const cluster::JournalHealth journal = health ? *health : cluster::JournalHealth{};
     const bool is_unused = journal.recovery_point_ms != 0 &&
                            std::ranges::count(journal.key_versions, name.version) == 0;
     if (is_unused || (is_forced && journal.is_overdue)) co_return Result<void>{};
@@ -389,9 +386,6 @@ Task<Result<api::KeyringExport>> export_keyring(const KeyCall& call) {
 Task<Result<void>> confirm_export(const KeyCall& call, api::ConfirmExport request) {
   PREDA_CO_CHECK(
       co_await call.feature.keys->mark_exported(std::move(request.key_ids), call.deadline()));
-  PREDA_CO_TRY(const bool records_time,
-               co_await call.meta.has_reached(feature::kAdministration, call.deadline()));
-  if (!records_time) co_return Result<void>{};
   const std::int64_t now_ms = call.env.clock.wall_now().time_since_epoch().count();
   co_return co_await meta::settings::kKeyringExportedMs.put(call.meta, now_ms, call.deadline());
 }
@@ -415,39 +409,34 @@ Task<Result<api::KeyringImport>> import_keyring(const KeyCall& call, api::Import
 }  // namespace
 
 std::span<const admin::FeatureRoute<Shared>> kms_routes() {
-  static constexpr RouteOptions kGated{.feature = feature::kEncryption};
   // These reveal or destroy keys, so no IAM policy can grant them.
-  static constexpr RouteOptions kCertificateOnly{.feature = feature::kEncryption,
-                                                 .body_bytes_max = 2 * kms::kKeyringMaxBytes,
+  static constexpr RouteOptions kCertificateOnly{.body_bytes_max = 2 * kms::kKeyringMaxBytes,
                                                  .sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<show_kms_status>(api::kGetKmsStatus, Audience::nodes, "predastore:GetKmsStatus",
                              "Show the master keys, and which nodes can use them.",
-                             {.feature = feature::kEncryption, .is_shared = true}),
+                             {.is_shared = true}),
       route<list_master_keys>(api::kListMasterKeys, Audience::nodes, "predastore:ListMasterKeys",
-                              "List the master keys and their versions.", kGated),
+                              "List the master keys and their versions."),
       route<create_master_key>(api::kCreateMasterKey, Audience::operators,
-                               "predastore:CreateMasterKey", "Create a master key.", kGated),
+                               "predastore:CreateMasterKey", "Create a master key."),
       route<rotate_master_key>(api::kRotateMasterKey, Audience::operators,
                                "predastore:RotateMasterKey",
                                "Add a version to a master key, and start the job that rewraps its "
-                               "bucket keys.",
-                               kGated),
+                               "bucket keys."),
       route<retire_master_key>(
           api::kRetireMasterKey, Audience::operators, "predastore:RetireMasterKey",
           "Erase an unused version of a master key from all keyrings.", kCertificateOnly),
       route<reseal_secrets>(api::kResealSecrets, Audience::operators, "predastore:ResealSecrets",
                             "Encrypt the secrets in the metadata with a new sealing key.",
-                            {.feature = feature::kSealedSecrets, .sessions = Sessions::never}),
+                            {.sessions = Sessions::never}),
       route<export_keyring>(api::kExportKeyring, Audience::operators, "predastore:ExportKeyring",
                             "Download the keyring. It contains the master keys in plaintext.",
                             kCertificateOnly),
-      route<confirm_export>(api::kConfirmExport, Audience::operators, "predastore:ConfirmExport",
-                            "Record that an exported keyring has been stored.",
-                            {.feature = feature::kEncryption,
-                             .status = 204,
-                             .body_bytes_max = kms::kKeyringMaxBytes,
-                             .sessions = Sessions::never}),
+      route<confirm_export>(
+          api::kConfirmExport, Audience::operators, "predastore:ConfirmExport",
+          "Record that an exported keyring has been stored.",
+          {.status = 204, .body_bytes_max = kms::kKeyringMaxBytes, .sessions = Sessions::never}),
       route<import_keyring>(api::kImportKeyring, Audience::operators, "predastore:ImportKeyring",
                             "Add the keys of an exported keyring to all nodes.", kCertificateOnly),
   };

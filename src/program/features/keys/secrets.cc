@@ -102,13 +102,6 @@ Task<Result<FeatureHealth>> check_secrets(const Host* host, kms::SealingKeys* ke
   co_return health;
 }
 
-// Otherwise a new majority could outlive the only node that can decrypt its metadata.
-Task<Result<void>> equip_voter(const Host* host, kms::SealingKeys* keys, NodeId node,
-                               Instant deadline) {
-  if (host->state.feature_level() < feature::kSealedSecrets) co_return Result<void>{};
-  co_return co_await keys->files().copy_to(node, deadline);
-}
-
 }  // namespace
 
 void attach_secrets(Registry& registry, const Host& host, Shared& shared) {
@@ -122,7 +115,8 @@ void attach_secrets(Registry& registry, const Host& host, Shared& shared) {
   if (host.options.sealing_paths.empty()) return;
   host.meta.set_secret_filter(registry.create<kms::Sealer>(host.env.executor, host.meta, keys));
   const kms::SealingUpkeep::Parts parts{config.node_id, host.meta, keys, host.is_leader};
-  host.replica.before_promotion = std::bind_front(equip_voter, &host, &keys);
+  // Otherwise a new majority could outlive the only node that can decrypt its metadata.
+  host.replica.before_promotion = std::bind_front(&kms::KeyringProvider::copy_to, &keys.files());
   registry.read_task(keys.files());
   registry.task(registry.create<kms::SealingUpkeep>(host.env.clock, parts));
   registry.messages({rpc::MessageType::fetch_sealing_keys, rpc::MessageType::store_sealing_keys},

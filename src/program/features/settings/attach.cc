@@ -94,13 +94,12 @@ Task<Result<api::SharedSettingList>> change_shared_settings(const SettingsCall& 
 void attach_settings(Registry& registry, const Host& host, Shared& shared) {
   static constexpr std::array kRoutes{
       route<show_shared_settings>(api::kGetSharedSettings, Audience::nodes, "predastore:GetCluster",
-                                  "Show the settings that nodes inherit, with their origins.",
-                                  {.feature = feature::kGatewaySettings}),
+                                  "Show the settings that nodes inherit, with their origins."),
       // A session could otherwise forge its address, or end the audit of its own requests.
       route<change_shared_settings>(
           api::kSetSharedSettings, Audience::operators, "predastore:SetCluster",
           "Change the settings that nodes inherit. A node's own configuration takes precedence.",
-          {.feature = feature::kGatewaySettings, .sessions = Sessions::never}),
+          {.sessions = Sessions::never}),
   };
   auto& sync = registry.create<SettingsSync>(host);
   shared.settings = &sync;

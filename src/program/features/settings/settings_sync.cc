@@ -57,8 +57,7 @@ Task<Result<void>> SettingsSync::update(const std::function<void(SettingsRecord&
   }
   // Nodes may register before the founder has written the record.
   const bool has_peers = !host_.options.config.startup.peer_hosts.empty();
-  if (is_sole_founder_ && (has_peers || (host_.is_leader() && !has_seen_old_level_)))
-    first.founders = {id_};
+  if (is_sole_founder_ && (has_peers || host_.is_leader())) first.founders = {id_};
   const auto edit = [&](std::optional<SettingsRecord> record) {
     if (!record) record = first;
     change(*record);
@@ -79,10 +78,7 @@ Task<Result<void>> SettingsSync::run_once() {
     PREDA_CO_TRY(topology, co_await host_.meta.topology(deadline));
     is_founded_ = !topology.nodes.empty();
   }
-  PREDA_CO_TRY(const bool is_supported,
-               co_await host_.meta.has_reached(feature::kGatewaySettings, deadline));
-  if (is_founded_ && !is_supported) has_seen_old_level_ = true;
-  if (!is_founded_ || !is_supported) co_return Result<void>{};
+  if (!is_founded_) co_return Result<void>{};
   // A joining node cannot tell who the founders are, and would count itself among them.
   if (!stored && !is_sole_founder_ && !host_.is_leader()) co_return Result<void>{};
   const std::function<void(SettingsRecord&)> change = [&](SettingsRecord& record) {

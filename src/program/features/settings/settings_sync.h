@@ -23,11 +23,11 @@ class SettingsSync final : public PeriodicTask {
   explicit SettingsSync(const Host& host);
 
   void connect(Gateway gateway) { gateway_ = std::move(gateway); }
-  // Reads the record and applies it. None before feature::kGatewaySettings.
+  // Reads the record and applies it. None until a node has created it.
   Task<Result<std::optional<SettingsRecord>>> refresh(Instant deadline);
   // Creates the record if necessary, and retries after concurrent changes.
   Task<Result<void>> update(const std::function<void(SettingsRecord&)>& change, Instant deadline);
-  // Makes the nodes refresh. Omits those that are down or run an older release.
+  // Makes the nodes refresh. Omits those that are down.
   Task<SettingsReports> poll(std::vector<NodeRecord> nodes);
 
   Task<Result<FeatureHealth>> check(Instant deadline);
@@ -48,7 +48,6 @@ class SettingsSync final : public PeriodicTask {
   std::uint64_t reads_started_ = 0;
   std::uint64_t read_applied_ = 0;
   bool is_founded_ = false;
-  bool has_seen_old_level_ = false;  // without shared settings
   std::string publish_failure_;
 };
 

@@ -182,10 +182,6 @@ class MinioConversion final : private importer::MoveTarget {
       if (stamps_.empty() || !buckets.empty()) co_return Result<void>{};
     }
     if (is_read_only()) co_return incomplete(node_.config().read_only_reason);
-    PREDA_CO_TRY(const bool can_import,
-                 co_await node_.meta().has_reached(feature::kDirectoryImport, context_.deadline()));
-    if (!can_import)
-      co_return make_error(ErrorCode::Unavailable, "the new cluster is raising its feature level");
     PREDA_CO_CHECK(co_await prepare());
     importer::VolumeConversion::Options options{source_, node_.config().region};
     if (record_.is_move || startup_.minio.moves_data) options.move = this;
@@ -321,10 +317,8 @@ class MinioConversion final : private importer::MoveTarget {
   // A resumed move tolerates a drive that has failed since.
   Task<Result<void>> begin_move() {
     if (!record_.is_move) {
-      // An older release would take the moved versions for lost, and may have chosen less parity.
-      PREDA_CO_TRY(const bool is_known,
-                   co_await node_.meta().has_reached(feature::kMinioMove, context_.deadline()));
-      if (!is_known || node_.rs().parity_shards < plan_.scheme.parity_shards)
+      // An earlier release may have chosen less parity for the copy.
+      if (node_.rs().parity_shards < plan_.scheme.parity_shards)
         co_return incomplete(fmt::format(
             "an older release started it as a copy. Unset PREDASTORE_MINIO_MOVE, or move the "
             "incomplete copy {} out of each volume",

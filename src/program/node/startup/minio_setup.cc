@@ -25,8 +25,7 @@ constexpr Duration kMinioRetryFor = 10s;
 
 // No identity was ever changed and there is no key, so no client has used the cluster.
 bool has_never_had_a_key(const access::AccessState& state) {
-  return state.feature_level() >= feature::kMinioProfile && state.generation() == 1 &&
-         state.list(access::records::kKeys).empty();
+  return state.generation() == 1 && state.list(access::records::kKeys).empty();
 }
 
 Result<void> put_key_and_profile(access::Transaction& transaction, const RootKey& root) {

@@ -14,7 +14,6 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
 #include "admin/buckets/declared_storage.h"
-#include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
@@ -150,8 +149,7 @@ class Provisioner {
     if (found.identity != nullptr && found.identity->type != access::Identity::Type::root)
       telemetry::log_warn(
           "the key from the environment is not a root key, because it belongs to a user or "
-          "predates "
-          "feature level 7. For IAM, use a new key id or `predastore key create --root`",
+          "predates IAM. For IAM, use a new key id or `predastore key create --root`",
           {{"access_key_id", id}});
     if (previous == id) co_return Result<void>{};
     if (previous) {
@@ -200,14 +198,10 @@ class Provisioner {
     co_return Result<void>{};
   }
 
-  // Without the feature level the node stops, because it would store plaintext.
   Task<Result<void>> set_encryption(bool is_on) {
     PREDA_CO_TRY(const auto stored,
                  co_await meta::settings::kEncryptsByDefault.get(node_.meta(), deadline()));
     if ((stored == 1) == is_on) co_return Result<void>{};
-    PREDA_CO_TRY(const meta::ClusterState state, co_await node_.meta().cluster_state(deadline()));
-    if (state.feature_level < feature::kEncryption)
-      co_return make_error(Reason::encryption_needs_upgrade);
     if (is_on) {
       PREDA_CO_CHECK(co_await ensure_master_key());
     }
@@ -225,15 +219,7 @@ class Provisioner {
   }
 
   Task<Result<void>> apply_manifest() {
-    admin::api::Manifest manifest = *wanted_.manifest;
-    PREDA_CO_TRY(const bool has_feeds,
-                 co_await node_.meta().has_reached(feature::kChangeFeed, deadline()));
-    if (!has_feeds && admin::declares_notifications(manifest)) {
-      telemetry::log_warn("deferred the declared notifications until the upgrade has finished");
-      manifest = admin::without_notifications(std::move(manifest));
-    }
-    const auto content = std::make_shared<const admin::api::Manifest>(std::move(manifest));
-    const auto applied = co_await apply_declared(env_, &node_, content);
+    const auto applied = co_await apply_declared(env_, &node_, wanted_.manifest);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
     co_return Result<void>{};
   }
@@ -297,8 +283,7 @@ Task<Result<void>> provision_with_retries(Environment env, Node* node, Provision
     co_await sleep_for(env.clock, pause);
   }
   co_await probes.stop();
-  if (!applied && reason_of(applied) != Reason::encryption_needs_upgrade)
-    applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
+  if (!applied) applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
   co_return applied;
 }
 

@@ -91,7 +91,7 @@ Result<std::string> claim_token(ConfigFiles& disk, JoinSite& site, const JoinPla
                                 bool is_resumed) {
   const std::string config_file = join_path(plan, kPendingConfig);
   Result<void> prepared = write_attempt(disk, plan);
-  if (prepared) prepared = site.prepare(config_file);
+  if (prepared) prepared = site.prepare();
   Result<std::string> sealed =
       prepared ? site.claim(config_file, plan.machine) : Result<std::string>{prepared.error()};
   if (sealed) return sealed;

@@ -22,7 +22,7 @@ class JoinSite {
  public:
   virtual ~JoinSite() = default;
   virtual Result<void> check() = 0;  // before the first file is written
-  virtual Result<void> prepare(const std::string& config_file) = 0;
+  virtual Result<void> prepare() = 0;
   // Uses up the token, and returns the node's sealed identity. Internal: the outcome is unknown.
   virtual Result<std::string> claim(const std::string& config_file, const std::string& machine) = 0;
   virtual Result<void> take_drives() = 0;
