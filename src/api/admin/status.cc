@@ -238,6 +238,13 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
+  body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
+  if (report.state->feature_level < kLowestServedLevel) {
+    const cluster::UpgradeObstacles& obstacles = report.upgrade.obstacles;
+    body.upgrade = api::Upgrade{.waits_for = obstacles.outdated, .held = obstacles.is_held};
+    std::ranges::copy(obstacles.absent, std::back_inserter(body.upgrade->waits_for));
+    return body;
+  }
   if (has_pools(report)) describe_pools(report, parts, verdict, body);
   body.file_system_failures_left = limit_by_file_systems(parts, verdict, body.may_fail);
   for (const cluster::ClusterReport& part : parts) {
@@ -255,7 +262,6 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   body.objects = report.state->object_count;
   body.ring_epoch = report.state->last_epoch().value();
   body.write_epoch = report.state->write_epoch.value();
-  body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
   body.upgrade = api::Upgrade{.waits_for = report.upgrade.lacking, .held = report.upgrade.is_held};
   if (report.upgrade.next > report.state->feature_level) {
     body.upgrade->next_level = static_cast<std::uint32_t>(report.upgrade.next);

@@ -330,7 +330,8 @@ Result<std::uint32_t> parse_rebuild_seconds(const std::string& text) {
 
 int cluster_show(const ClusterChoice& cluster) {
   auto reply = call_cluster(cluster, api::kGetCluster);
-  if (reply.exit_code != kExitOk) return print_settings(cluster, reply);
+  if (reply.body.feature_level < static_cast<std::uint32_t>(kLowestServedLevel))
+    return print_settings(cluster, reply);
   const auto shared = call_cluster(cluster, api::kGetSharedSettings);
   if (shared.exit_code != kExitOk) return shared.exit_code;
   if (cluster.is_json()) {
@@ -444,6 +445,14 @@ void add_cluster_set(Command& cluster) {
              "Select when the feature level rises, which prevents a downgrade: one day after "
              "all nodes are upgraded (auto), as soon as they are (now), or not yet (hold)")
       .one_of({"auto", "now", "hold"});
+  set.option("--without", request.upgrade_without,
+             "With --upgrade now, do not wait for these absent nodes. They keep their data, and "
+             "can return with this release")
+      .one_per_use()
+      .comma_separated()
+      .non_empty()
+      .needs("--upgrade")
+      .value_name("NODES");
   set.option("--admin", request.admin,
              "Allow administration with operator certificates only, or with node certificates too")
       .one_of({"nodes", "operators"});

@@ -62,6 +62,10 @@ class Registry {
     task(worker, runs);
     starters_.back().serves_reads = true;
   }
+  // A task that a leader needs before it responds at all. It runs at any feature level.
+  void upgrade_task(auto& worker) {
+    starters_.push_back({[&worker](TaskList& list) { list.start_now(worker); }, true});
+  }
   void job(JobKind kind, jobs::JobRunner::Work work) { runner_.handle(kind, std::move(work)); }
   void messages(std::initializer_list<rpc::MessageType> types, auto& handler) {
     for (const rpc::MessageType type : types)

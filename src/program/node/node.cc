@@ -6,6 +6,7 @@
 #include "cluster/members/founders.h"
 #include "cluster/members/metadata_contacts.h"
 #include "meta/queries/own_nodes.h"
+#include "meta/service/upgrade.h"
 #include "model/node_digest.h"
 #include "node/node_parts.h"
 #include "raft/copies/copies.h"
@@ -294,7 +295,7 @@ Task<Result<void>> Node::open_metadata() {
   parts_->meta =
       meta::ReplicatedMetaService::make(env_, std::move(meta_options), *parts_->state_machine,
                                         *parts_->replica, &parts_->server, &parts_->client);
-  parts_->identities = std::make_unique<access::AccessStore>(env_, meta(), config().s3_account_id);
+  parts_->identities = std::make_unique<access::AccessStore>(env_, meta());
   parts_->access_cache = std::make_unique<access::AccessCache>(env_, *parts_->identities);
   parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
   parts_->key_usage = std::make_unique<access::KeyUsage>(env_.clock, meta(), *parts_->identities);

@@ -134,6 +134,8 @@ struct SetCluster {
   // One of: auto, now, hold. When the feature level rises: a day after all nodes support it, as
   // soon as they do, or never.
   std::optional<std::string> upgrade{};
+  // With `now`: names of absent nodes that the level rises without. They remain members.
+  std::optional<std::vector<std::string>> upgrade_without{};
   // One of: operators, nodes. Only an operator can set `operators`.
   std::optional<std::string> admin{};
   std::optional<std::string> new_buckets{};  // One of: private, open.
@@ -153,10 +155,10 @@ struct SetCluster {
   std::optional<bool> strict_zones{};
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
-                      (name, compression, reconcile, inline_max_bytes, sweep, upgrade, admin,
-                       new_buckets, minio_clients, list_own_buckets, rebuild_after_seconds,
-                       drive_bytes_per_second, bulk_transport, encryption, degraded_writes,
-                       minio_profile, accept_loss, balancing, strict_zones))
+                      (name, compression, reconcile, inline_max_bytes, sweep, upgrade,
+                       upgrade_without, admin, new_buckets, minio_clients, list_own_buckets,
+                       rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
+                       degraded_writes, minio_profile, accept_loss, balancing, strict_zones))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

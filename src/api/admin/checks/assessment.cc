@@ -11,6 +11,7 @@
 #include "admin/status.h"
 #include "cluster/health/cluster_time.h"
 #include "cluster/members/registry.h"
+#include "cluster/upgrades/level_gate.h"
 
 namespace predastore::admin {
 namespace {
@@ -68,10 +69,24 @@ api::Status describe_health(const Services& services, const Assessment& health,
   return status;
 }
 
+// The other checks need a level that this release serves.
+Task<Assessment> assess_upgrade(const Services* services) {
+  Assessment health;
+  health.report = co_await services->view.look(services->env.clock.now() + kCheckTimeout);
+  health.verdict = cluster::judge(health.report);
+  health.status = describe_health(*services, health, {});
+  health.metrics = problem_metrics(health.status).families();
+  co_return health;
+}
+
 }  // namespace
 
 Task<Assessment> assess_health(const Services* services, PolicySurvey* policies,
                                cluster::SelfReportRequest request) {
+  if (services->level_gate.is_below()) {
+    Assessment waiting = co_await assess_upgrade(services);
+    if (services->level_gate.is_below()) co_return waiting;
+  }
   Clock& clock = services->env.clock;
   Mutes mutes;
   std::vector<CheckResult> results;

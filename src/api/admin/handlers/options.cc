@@ -9,11 +9,12 @@
 #include "admin/buckets/bucket_update.h"
 #include "admin/handlers/feed_options.h"
 #include "admin/handlers/options.h"
+#include "admin/handlers/upgrade_option.h"
 #include "base/text.h"
 #include "cluster/topology/pool_choice.h"
+#include "cluster/upgrades/level_gate.h"
 #include "kms/key_service.h"
 #include "meta/administration.h"
-#include "meta/service/upgrade.h"
 #include "meta/settings.h"
 #include "model/bulk_transport.h"
 #include "model/compression.h"
@@ -267,8 +268,8 @@ Task<Result<api::Bucket>> set_bucket(const Call& call, api::SetBucket request) {
   co_return co_await show_bucket(call);
 }
 
-Task<Result<api::Cluster>> show_cluster(const Call& call) {
-  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+// `state` is the caller's, which waits for this.
+Task<Result<api::Cluster>> fetch_settings(const Call& call, const meta::ClusterState& state) {
   PREDA_CO_TRY(const auto admins, co_await kAdministeredBy.get(call.meta, call.deadline()));
   PREDA_CO_TRY(const auto identities, co_await call.identities.latest(call.deadline()));
   api::Cluster body{.admin = admins.value_or(meta::kByNodes),
@@ -302,6 +303,21 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   body.balancing = balancing == 1;
   body.strict_zones = state.has_strict_zones;
   co_return body;
+}
+
+// The other settings are not available until the level has risen.
+struct UnservedCluster {
+  std::uint32_t feature_level = 0;
+};
+BOOST_DESCRIBE_STRUCT(UnservedCluster, (), (feature_level))
+
+Task<Result<Response>> show_cluster(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  if (state.feature_level < kLowestServedLevel)
+    co_return to_response<UnservedCluster>(
+        UnservedCluster{static_cast<std::uint32_t>(state.feature_level)});
+  Result<api::Cluster> settings = co_await fetch_settings(call, state);
+  co_return to_response(std::move(settings));
 }
 
 // Only an operator may exclude the nodes, which proves that an administrator remains.
@@ -379,9 +395,7 @@ Task<Result<void>> set_encryption(const Call& call, bool is_on) {
   co_return co_await call.meta.set_default_encryption(is_on, call.deadline());
 }
 
-Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster request) {
-  if (api::has_no_fields(request))
-    co_return invalid_option("the request specifies no setting to change");
+Task<Result<void>> change_settings(const Call& call, api::SetCluster request) {
   if (request.admin && call.caller.identity != nullptr)
     co_return make_error(ErrorCode::Unauthorized,
                          "the setting \"admin\" requires a certificate; use `predastore cluster "
@@ -398,10 +412,6 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
                                std::to_string(kInlineMaxBytes));
     options.inline_max_bytes = static_cast<std::uint32_t>(*bytes);
   }
-  std::optional<meta::UpgradeWish> upgrade;
-  if (request.upgrade) upgrade = meta::parse_upgrade_wish(*request.upgrade);
-  if (request.upgrade && !upgrade)
-    co_return invalid_option("\"upgrade\" must be auto, now or hold");
   const auto& transport = request.bulk_transport;
   if (transport && !is_bulk_transport(*transport))
     co_return invalid_option("\"bulk_transport\" must be quic, tcp or tcp-unencrypted");
@@ -433,9 +443,21 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   if (request.reconcile.value_or(false)) {
     PREDA_CO_CHECK(co_await repair::request_reconcile(call.meta, call.deadline()));
   }
-  if (upgrade) {
-    PREDA_CO_CHECK(co_await meta::wish_upgrade(&call.meta, *upgrade, call.deadline()));
+  co_return Result<void>{};
+}
+
+Task<Result<Response>> change_cluster(const Call& call, api::SetCluster request) {
+  if (api::has_no_fields(request))
+    co_return invalid_option("the request specifies no setting to change");
+  PREDA_CO_TRY(const UpgradeOption upgrade, co_await UpgradeOption::resolve(call, request));
+  api::SetCluster others = request;
+  others.upgrade.reset();
+  others.upgrade_without.reset();
+  if (!api::has_no_fields(others)) {
+    if (call.level_gate.is_below()) co_return meta::upgrade_pending_error();
+    PREDA_CO_CHECK(co_await change_settings(call, std::move(others)));
   }
+  PREDA_CO_CHECK(co_await upgrade.store(call));
   telemetry::log_info("changed cluster settings", {{"options", encode_json(request)}});
   co_return co_await show_cluster(call);
 }
@@ -462,9 +484,11 @@ std::span<const Route> option_routes() {
           "Change a bucket's storage options, protection or public access. All nodes apply "
           "the change within a second."),
       route<show_cluster>(api::kGetCluster, Audience::nodes, "predastore:GetCluster",
-                          "Show the cluster settings."),
+                          "Show the cluster settings. While the cluster waits for its upgrade, the "
+                          "response has only `feature_level`.",
+                          {.is_for_upgrade = true}),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",
-                            "Change the cluster settings."),
+                            "Change the cluster settings.", {.is_for_upgrade = true}),
   };
   return kRoutes;
 }

@@ -6,6 +6,7 @@
 #include "admin/checks/mutes.h"
 #include "admin/route.h"
 #include "cluster/health/cluster_time.h"
+#include "cluster/upgrades/level_gate.h"
 
 namespace predastore::admin {
 namespace {
@@ -56,7 +57,7 @@ Task<Result<Response>> get_health(const Call& call) {
   const cluster::ClusterReport report = co_await call.poll_nodes();
   const auto self = std::ranges::find(report.nodes, report.self, &cluster::NodeReport::id);
   const bool is_clock_right = self == report.nodes.end() || !cluster::is_clock_wrong(*self);
-  const api::Health health{.serving = report.state && is_clock_right};
+  const api::Health health{.serving = report.state && is_clock_right && call.level_gate.is_open()};
   Response response{.status = health.serving ? 200U : 503U, .body = encode_json(health) + "\n"};
   co_return response;
 }
@@ -68,13 +69,15 @@ std::span<const Route> status_routes() {
       route<get_status>(
           api::kGetStatus, Audience::everyone, "predastore:GetStatus",
           "Show the state of the cluster. Also returns 200 while it is degraded or unavailable.",
-          {.is_shared = true}),
-      route<get_metrics>(api::kGetMetrics, Audience::everyone, "predastore:GetMetrics",
-                         "Export the metrics of this node and the cluster for Prometheus.",
-                         {.content_type = "text/plain; version=0.0.4; charset=utf-8"}),
+          {.is_shared = true, .is_for_upgrade = true}),
+      route<get_metrics>(
+          api::kGetMetrics, Audience::everyone, "predastore:GetMetrics",
+          "Export the metrics of this node and the cluster for Prometheus.",
+          {.content_type = "text/plain; version=0.0.4; charset=utf-8", .is_for_upgrade = true}),
       route<get_health>(api::kGetHealth, Audience::everyone, "predastore:GetHealth",
                         "Check whether this node can serve S3. Returns 503, with the same schema, "
-                        "if it reaches no leader or its clock is wrong."),
+                        "if it reaches no leader, its clock is wrong, or it waits for an upgrade.",
+                        {.is_for_upgrade = true}),
       route<mute_check>(api::kMuteCheck, Audience::operators, "predastore:MuteHealthCheck",
                         "Mute current problems for a time. Returns all mutes."),
       route<unmute_check>(api::kUnmuteCheck, Audience::operators, "predastore:MuteHealthCheck",

@@ -225,8 +225,11 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
     if (!report.repair_settings) co_await read_repair_settings(&report, deadline);
   }
   complete(report, answers);
-  if (report.state && answers.upgrade)
+  if (report.state && answers.upgrade) {
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades.options());
+    if (report.state->feature_level < kLowestServedLevel)
+      report.upgrade.obstacles = find_obstacles(*report.state, *answers.upgrade, answers.statuses);
+  }
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();

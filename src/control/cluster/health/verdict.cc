@@ -438,6 +438,11 @@ Verdict judge(const ClusterReport& report) {
     if (node.is_up) ++verdict.nodes_up;
   }
   if (report.state) verdict.repair_pending = report.state->repair_pending;
+  if (report.state && report.state->feature_level < kLowestServedLevel) {
+    UpgradeProblem problem = describe(report.upgrade.obstacles, report.state->feature_level);
+    verdict.add_reason(std::move(problem.cause), std::move(problem.text));
+    return verdict;
+  }
   const std::vector<ClusterReport> parts = pool_reports(report);
   warn_of_tcp_fallbacks(report, verdict);
   explain(report, parts, verdict);

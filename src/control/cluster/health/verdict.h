@@ -11,6 +11,7 @@
 #include "cluster/health/lane_status.h"
 #include "cluster/health/problem.h"
 #include "cluster/health/self_report.h"
+#include "cluster/upgrades/upgrade_obstacles.h"
 #include "env/clock.h"
 #include "meta/lifecycle_status.h"
 #include "meta/meta_service.h"
@@ -90,6 +91,7 @@ struct UpgradeReport {
   std::string build;                        // that they need
   bool is_held = false;
   std::int64_t seconds_left = 0;
+  UpgradeObstacles obstacles;  // only below kLowestServedLevel
 };
 
 // Of the metadata of one node, on its drives.

@@ -366,6 +366,18 @@ std::string rebuild_line(const api::Status& all) {
                      duration_text(static_cast<double>(*all.drive_rebuild_seconds)), fit);
 }
 
+// Nodes of the earlier release may still serve clients, but this one cannot judge the data.
+std::string upgrade_text(const api::Status& all) {
+  Table table{"NODE", "ADDRESS", "S3", "STATE", "USED"};
+  for (const api::NodeStatus& node : all.nodes) add_node_row(table, node);
+  return fmt::format(
+             "cluster  {}  {} of {} nodes up, waiting for the upgrade\nraft     leader {}, term "
+             "{}\n",
+             upper(all.state), all.nodes_up, all.nodes.size(), all.leader.value_or("none"),
+             all.term) +
+         table.text() + check_lines(all);
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -382,6 +394,8 @@ std::string status_text(const std::string& text) {
            check_lines(all) +
            "  next   Check the certificates with `predastore cert show`, or select another one\n"
            "         with PREDASTORE_OPERATOR.\n";
+  if (std::ranges::count(all.problems, "upgrade_pending", &api::Problem::code) > 0)
+    return upgrade_text(all);
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
   const char* data = is_silent ? "no node is reachable, so the state of the data is unknown"
                                : readability_text(all);

@@ -10,6 +10,7 @@
 #include "env/run_task.h"
 #include "features/import/minio_volumes.h"
 #include "model/bucket_name.h"
+#include "node/gateway/health.h"
 #include "node/startup/minio_conversion.h"
 #include "node/startup/side_server.h"
 
@@ -66,7 +67,8 @@ Result<void> plan_volumes(ServerSettings& settings, const std::vector<std::strin
   PREDA_CHECK(run_until_done(
       host.loop, !settings.listen
                      ? std::move(planning)
-                     : node::with_liveness(host.environment(), settings.listen->to_string(), tls,
+                     : node::serve_if_slow(host.environment(), settings.listen->to_string(), tls,
+                                           node::answer_liveness(node::answer_starting),
                                            std::move(planning))));
   startup.minio.conversion_plan = plan;
   return {};

@@ -1,0 +1,56 @@
+#include "admin/handlers/upgrade_option.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cluster/health/cluster_view.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr Duration kPingTimeout = 1500ms;
+
+Error invalid(std::string text) { return make_error(ErrorCode::InvalidArgument, std::move(text)); }
+
+}  // namespace
+
+Task<Result<UpgradeOption>> UpgradeOption::resolve(const Call& call,
+                                                   const api::SetCluster& request) {
+  UpgradeOption option;
+  if (request.upgrade) option.wish = meta::parse_upgrade_wish(*request.upgrade);
+  if (request.upgrade && !option.wish) co_return invalid("\"upgrade\" must be auto, now or hold");
+  if (!request.upgrade_without) co_return option;
+  if (option.wish != meta::UpgradeWish::now)
+    co_return invalid("an upgrade without some nodes requires `--upgrade now`");
+
+  PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  for (const std::string& name : *request.upgrade_without) {
+    const auto node = std::ranges::find_if(state.nodes, [&name](const NodeRecord& each) {
+      return each.name == name && !each.is_departed;
+    });
+    if (node == state.nodes.end())
+      co_return make_error(ErrorCode::NotFound,
+                           fmt::format("the cluster has no node named \"{}\"", name));
+    option.excused.insert(node->node);
+  }
+  std::vector<NodeId> named{option.excused.begin(), option.excused.end()};
+  const cluster::NodeStatuses statuses =
+      co_await call.view.sources().peers.ping_all(std::move(named), call.deadline(kPingTimeout));
+  for (const NodeRecord& node : state.nodes) {
+    const auto status = statuses.find(node.node);
+    if (status != statuses.end() && status->second.feature_level < kBuildFeatureLevel)
+      co_return make_error(
+          ErrorCode::Conflict,
+          fmt::format("node {} is running an earlier release. Upgrade it or stop it first",
+                      node.name));
+  }
+  co_return option;
+}
+
+Task<Result<void>> UpgradeOption::store(const Call& call) const {
+  if (!wish) co_return Result<void>{};
+  co_return co_await meta::wish_upgrade(&call.meta, *wish, call.deadline(), excused);
+}
+
+}  // namespace predastore::admin
