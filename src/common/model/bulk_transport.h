@@ -2,8 +2,6 @@
 
 #include <string_view>
 
-#include "model/feature_level.h"
-
 namespace predastore {
 
 // How nodes transfer shard data. The setting is absent in most clusters, which means QUIC.
@@ -13,11 +11,6 @@ inline constexpr std::string_view kBulkOverUnencryptedTcp = "tcp-unencrypted";
 
 constexpr bool is_bulk_transport(std::string_view text) {
   return text == kBulkOverQuic || text == kBulkOverTcp || text == kBulkOverUnencryptedTcp;
-}
-
-constexpr FeatureLevel level_of_bulk_transport(std::string_view transport) {
-  if (transport == kBulkOverUnencryptedTcp) return feature::kShardLane;
-  return transport == kBulkOverTcp ? feature::kTcpLane : feature::kBase;
 }
 
 inline constexpr std::string_view kUnencryptedLaneRisk =

@@ -58,7 +58,6 @@ void DualTransport::set_address(NodeId node, std::string address) {
 
 Task<Result<std::unique_ptr<Stream>>> DualTransport::open(NodeId peer, Lane lane,
                                                           Instant deadline) {
-  if (lane == Lane::shard && !settings_.has_shard_lane) lane = Lane::bulk;
   if (lane == Lane::shard && shard_pool_->is_enabled())
     return open_bulk(lane_, shard_pool_, peer, lane, deadline);
   if (lane == Lane::bulk && bulk_pool_->is_enabled())
@@ -88,9 +87,8 @@ void DualTransport::configure(const LaneSettings& settings) {
   std::optional<TcpProtocol> bulk;
   std::optional<TcpProtocol> shard;
   // Apart from shards, additional loops send only small requests.
-  if (is_tcp && (options.is_listening || !settings.has_shard_lane)) bulk = TcpProtocol::bulk;
-  if (is_tcp && settings.has_shard_lane)
-    shard = settings.is_unencrypted ? TcpProtocol::unencrypted : TcpProtocol::shard;
+  if (is_tcp && options.is_listening) bulk = TcpProtocol::bulk;
+  if (is_tcp) shard = settings.is_unencrypted ? TcpProtocol::unencrypted : TcpProtocol::shard;
   const Instant grace_end = lane_->env.clock.now() + options.unencrypted_grace;
   lane_->unencrypted_until =
       shard == TcpProtocol::unencrypted ? kNever : std::min(lane_->unencrypted_until, grace_end);
@@ -101,7 +99,7 @@ void DualTransport::configure(const LaneSettings& settings) {
 }
 
 void DualTransport::set_tcp_enabled(bool is_enabled) {
-  configure({is_enabled, settings_.has_shard_lane, settings_.is_unencrypted});
+  configure({is_enabled, settings_.is_unencrypted});
 }
 
 Task<Result<void>> DualTransport::share_with(DualTransport* other) {

@@ -32,8 +32,7 @@ struct TcpOptions {
 
 struct LaneSettings {
   bool is_tcp_enabled = false;
-  bool has_shard_lane = false;  // all peers accept dedicated connections for Lane::shard
-  bool is_unencrypted = false;  // of Lane::shard; requires both of the above
+  bool is_unencrypted = false;  // of Lane::shard; requires TCP
 
   bool operator==(const LaneSettings&) const = default;
 };

@@ -20,7 +20,7 @@ namespace {
 
 class TcpLaneTest : public ::testing::Test {
  protected:
-  explicit TcpLaneTest(LaneSettings settings = kTlsBulk)
+  explicit TcpLaneTest(LaneSettings settings = kTlsShards)
       : case_(std::make_unique<TcpCluster>(settings)) {}
   void TearDown() override { cluster().run(ContractCase::stop_all(case_)); }
   TcpCluster& cluster() { return static_cast<TcpCluster&>(*case_.world); }
@@ -94,6 +94,7 @@ TEST_F(TcpLaneTest, only_bulk_streams_use_tcp) {
 
 TEST_F(TcpLaneTest, streams_beyond_the_pool_use_quic_and_idle_connections_expire) {
   replace(kCleo, [](QuicOptions&, TcpOptions& tcp) {
+    tcp.is_listening = false;  // so only the shard pool dials
     tcp.dialled_per_peer_max = 3;
     tcp.idle_timeout = 50ms;
   });
@@ -113,6 +114,7 @@ TEST_F(TcpLaneTest, streams_beyond_the_pool_use_quic_and_idle_connections_expire
 
 TEST_F(TcpLaneTest, idle_connections_make_room_for_another_peer) {
   replace(kCleo, [](QuicOptions&, TcpOptions& tcp) {
+    tcp.is_listening = false;  // so only the shard pool dials
     tcp.dialled_max = 3;
     tcp.idle_timeout = 1h;
   });
@@ -254,6 +256,7 @@ TEST_F(TcpLaneTest, only_other_nodes_of_the_cluster_are_admitted) {
 }
 
 TEST_F(TcpLaneTest, another_node_on_the_tcp_port_gets_no_streams) {
+  replace(kCleo, [](QuicOptions&, TcpOptions& tcp) { tcp.is_listening = false; });
   DualTransport& bert = cluster().dual(kBert);
   bert.set_tcp_enabled(false);
   TcpAcceptor impostor = listen_tcp(cluster().loop().io(), bert.quic().local_address()).value();

@@ -174,14 +174,6 @@ TEST_P(ShardLaneTest, shards_flow_while_the_home_loops_are_blocked) {
   }
 }
 
-TEST_P(ShardLaneTest, below_the_feature_level_only_the_home_loop_serves) {
-  stop(kAnna);
-  LaneSettings settings = GetParam();
-  settings.has_shard_lane = false;
-  start(kAnna, settings);
-  for (int i = 0; i < 20; ++i) EXPECT_EQ(ask(1), 0);
-}
-
 TEST_P(ShardLaneTest, a_peer_can_restart_with_another_number_of_loops) {
   ASSERT_GE(ask_until_at_least(1, 2), 1);
   stop(kBert);
@@ -216,7 +208,7 @@ TEST_P(ShardLaneTest, the_home_loop_notices_closed_ports_without_a_timeout) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(quic, ShardLaneTest, ::testing::Values(LaneSettings{false, true, false}));
+INSTANTIATE_TEST_SUITE_P(quic, ShardLaneTest, ::testing::Values(LaneSettings{}));
 INSTANTIATE_TEST_SUITE_P(tcp, ShardLaneTest, ::testing::Values(kTlsShards));
 INSTANTIATE_TEST_SUITE_P(unencrypted, ShardLaneTest, ::testing::Values(kUnencryptedShards));
 

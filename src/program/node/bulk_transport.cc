@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kSettingTimeout = 5s;
 // From this many loops on, the home loop is reserved for the metadata and the drives.
 constexpr std::size_t kLoopsToSpareHome = 4;
-constexpr std::size_t kDialledPerPeer = 256;  // by all loops; older releases accept 320
+constexpr std::size_t kDialledPerPeer = 256;  // by all loops
 constexpr std::size_t kDialledPerLoopMin = 16;
 constexpr std::size_t kIdleLaneBytes = std::size_t{32} * 1024 * 1024;  // of all loops
 constexpr std::size_t kIdleLoopMinBytes = std::size_t{2} * 1024 * 1024;
@@ -34,10 +34,8 @@ Task<Result<void>> BulkTransportSetting::run_once() {
   const Instant deadline = timeouts_.now() + kSettingTimeout;
   PREDA_CO_TRY(const auto stored, co_await meta::settings::kBulkTransport.get(meta_, deadline));
   if (!stored && !declared_.empty()) {
-    PREDA_CO_TRY(const bool is_supported,
-                 co_await meta_.has_reached(level_of_bulk_transport(declared_), deadline));
     const meta::SettingChange change{meta::settings::kBulkTransport.key(), {}, declared_};
-    if (is_supported) co_return co_await meta_.change_setting(change, deadline);
+    co_return co_await meta_.change_setting(change, deadline);
   }
   if (stored && !own_default_.empty() && stored != own_default_) {
     telemetry::log_warn(
@@ -48,9 +46,8 @@ Task<Result<void>> BulkTransportSetting::run_once() {
   }
   const std::string value = stored.value_or(own_default_);
   net::LaneSettings wanted;
-  PREDA_CO_TRY(wanted.has_shard_lane, co_await meta_.has_reached(feature::kShardLane, deadline));
   wanted.is_tcp_enabled = value == kBulkOverTcp || value == kBulkOverUnencryptedTcp;
-  wanted.is_unencrypted = value == kBulkOverUnencryptedTcp && wanted.has_shard_lane;
+  wanted.is_unencrypted = value == kBulkOverUnencryptedTcp;
   if (is_stopping() || wanted == settings_) co_return Result<void>{};
   const net::LaneSettings before = std::exchange(settings_, wanted);
   apply_(wanted);

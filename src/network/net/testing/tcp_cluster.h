@@ -13,9 +13,8 @@
 
 namespace predastore::net::testing {
 
-inline constexpr LaneSettings kTlsBulk{true, false, false};
-inline constexpr LaneSettings kTlsShards{true, true, false};
-inline constexpr LaneSettings kUnencryptedShards{true, true, true};
+inline constexpr LaneSettings kTlsShards{true, false};
+inline constexpr LaneSettings kUnencryptedShards{true, true};
 
 // Opens Lane::data as Lane::shard, so that tests written for any transport exercise TCP.
 class BulkTransport final : public Transport {
@@ -47,7 +46,7 @@ class BulkTransport final : public Transport {
 class TcpCluster final : public TransportWorld {
  public:
   // Anna and Bert are connected. A slow machine does not make them fall back to QUIC.
-  explicit TcpCluster(LaneSettings settings = kTlsBulk) : settings_(settings) {
+  explicit TcpCluster(LaneSettings settings = kTlsShards) : settings_(settings) {
     for (const NodeId node : {kAnna, kBert, kCleo}) back(node);
     for (const auto& [from, to] : {std::pair{kAnna, kBert}, std::pair{kBert, kAnna}}) {
       connect_quic(from, to);
@@ -78,7 +77,7 @@ class TcpCluster final : public TransportWorld {
   // The kernel's buffers on both sides, and the batch that is not sent yet.
   std::size_t in_flight_max_bytes() const override { return std::size_t{12} * 1024 * 1024; }
   Lane reported_lane(Lane opened) const override {
-    return opened == Lane::data && settings_.has_shard_lane ? Lane::shard : opened;
+    return opened == Lane::data ? Lane::shard : opened;
   }
 
   const crypto::CertificateAuthority& authority() const { return authority_; }
