@@ -352,7 +352,6 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
     return is_safe ? "" : "one disk has the key shares of two drives";
   }
   if (policy == BundlePolicy::unknown || policy == BundlePolicy::awaits_secret) return {};
-  if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
     return "each drive needs the complete keys while a mirrored scheme, such as 1+1, is "
            "configured or in use. Writes during an outage can use such a scheme";

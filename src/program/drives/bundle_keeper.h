@@ -19,7 +19,6 @@ namespace predastore::drives {
 enum class BundlePolicy : std::uint8_t {
   unknown,
   awaits_secret,
-  may_downgrade,
   one_drive_suffices,
   encrypt,
 };

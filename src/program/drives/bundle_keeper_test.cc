@@ -61,7 +61,7 @@ TEST_F(BundleKeeperTest, a_peer_encrypts_only_what_downgrades_and_mirrors_allow)
   ProductionHost host{1};
   BundleKeeper keeper{host.environment().blocking, config};
   using enum BundlePolicy;
-  for (const auto policy : {may_downgrade, encrypt, awaits_secret, one_drive_suffices}) {
+  for (const auto policy : {one_drive_suffices, encrypt, awaits_secret, one_drive_suffices}) {
     keeper.policy = policy;
     run_until_done(host.loop, keeper.update({}, 0));
     EXPECT_EQ(keeper.key_id(), policy == encrypt ? id_ : "");

@@ -8,7 +8,7 @@
 namespace predastore::drives {
 
 // The directories of the new drives that would give an existing node its first pool labels. They
-// must wait for feature::kPools: older releases reject a label, and count the drive as `default`.
+// must wait for kLowestServedLevel: releases without pools reject a label.
 Task<std::set<std::string>> find_first_labels(Environment env,
                                               const shard::DriveSetOptions* options);
 

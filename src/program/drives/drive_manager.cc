@@ -83,26 +83,6 @@ std::set<RsConfig> schemes_in(Pool pool, const meta::Topology& topology,
   return schemes;
 }
 
-// An edited configuration file can name a pool too.
-Task<Result<void>> check_pools_enabled(meta::MetaService* meta,
-                                       std::vector<shard::DriveInfo> drives,
-                                       std::vector<shard::DrivePart> wanted, Instant deadline) {
-  if (!std::ranges::all_of(drives, &Pool::is_default, &shard::DriveInfo::pool))
-    co_return Result<void>{};
-  for (const shard::DrivePart& part : wanted) {
-    if (part.at.pool.value_or(Pool{}).is_default() ||
-        std::ranges::count(drives, part.at.directory, &shard::DriveInfo::directory) > 0)
-      continue;
-    PREDA_CO_TRY(const bool is_enabled, co_await meta->has_reached(feature::kPools, deadline));
-    if (is_enabled) break;
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("cannot add {} to a pool yet. Finalize the cluster upgrade, "
-                                     "or delete the drive from the configuration file",
-                                     part.at.place));
-  }
-  co_return Result<void>{};
-}
-
 }  // namespace
 
 DriveManager::DriveManager(Environment env, Parts parts)
@@ -246,9 +226,6 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
 Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::string replaced) {
   PREDA_CO_CHECK(check_metadata_stays(parts_.config, edit.after.config));
   PREDA_CO_CHECK(check_no_suspect_stays(parts_.drives.drives(), drive_parts_of(edit.after.config)));
-  PREDA_CO_CHECK(co_await check_pools_enabled(&parts_.meta, parts_.drives.drives(),
-                                              drive_parts_of(edit.after.config),
-                                              env_.clock.now() + kDriveStepTimeout));
   PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
   PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
   shard::DriveSet& drives = parts_.drives;

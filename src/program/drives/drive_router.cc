@@ -29,22 +29,7 @@ constexpr Duration kForwardTimeout = 20s;
 
 Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                                          admin::DriveCall call) {
-  FeatureLevel level = parts_.state.feature_level();  // the first one on a node without a replica
-  if (!parts_.state.is_initialised() && (call.pool || node_name != parts_.node_name)) {
-    PREDA_CO_CHECK(
-        co_await parts_.metadata.has_reached(feature::kPools, clock_.now() + kOwnerPingTimeout));
-    level = parts_.metadata.known_level();
-  }
-  if (call.pool && level < feature::kPools)
-    co_return make_error(ErrorCode::Conflict,
-                         "cannot add a drive to a pool until the cluster upgrade is finalized");
   if (node_name == parts_.node_name) co_return co_await parts_.local.execute(std::move(call));
-  const bool is_scrub = call.verb == admin::DriveVerb::scrub;
-  if (level < (is_scrub ? feature::kScrubControl : feature::kDriveForwarding))
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("cannot forward the request to node {} until the cluster "
-                                     "upgrade is finalized. Run the command on that node's machine",
-                                     node_name));
   const std::vector<NodeRecord> nodes = parts_.registry.nodes();
   const auto owner = std::ranges::find(nodes, node_name, &NodeRecord::name);
   if (owner == nodes.end())

@@ -6,8 +6,6 @@
 #include "cluster/health/peers.h"
 #include "cluster/members/registry.h"
 #include "env/clock.h"
-#include "meta/client/client.h"
-#include "meta/state/state_machine.h"
 #include "rpc/rpc.h"
 
 namespace predastore::drives {
@@ -19,12 +17,10 @@ class DriveRouter {
  public:
   struct Parts {
     std::string node_name;
-    meta::StateMachine& state;
     const cluster::Registry& registry;
     cluster::Peers& peers;
     DriveManager& local;
     rpc::Client& client;
-    meta::Client& metadata;
   };
   DriveRouter(Clock& clock, Parts parts) : clock_(clock), parts_(std::move(parts)) {}
 

@@ -27,7 +27,7 @@ Result<std::string> with_drain(std::string text, const node::Config& config,
                                const std::string& directory, bool drains);
 Result<std::string> without_drive(std::string text, const node::Config& config,
                                   const std::string& directory);
-// False for a drive that an operator or an older CLI drains: the server must not release it.
+// False for a drive that an operator drains: the server must not release it.
 bool is_marked_for_removal(const std::string& text, const node::Config& config,
                            const std::string& place);
 // `moves` maps directories of `config` to their new paths. Drives may exchange their paths.

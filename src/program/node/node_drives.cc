@@ -94,10 +94,11 @@ Task<Result<void>> Node::open_drives() {
   options.has_metadata_copies = options_.copies && config().metadata.copies > 1;
   options.drives = drives::drive_parts_of(config());
   const std::set<std::string> labelled = co_await drives::find_first_labels(env_, &options);
+  // A label would prevent the return to a release without pools.
   if (!labelled.empty()) {
     const Result<void> opened = co_await open_state();  // open_metadata() handles a failure
     if (opened && parts_->state_machine->is_initialised() &&
-        parts_->state_machine->feature_level() < feature::kPools) {
+        parts_->state_machine->feature_level() < kLowestServedLevel) {
       PREDA_CO_CHECK(defer_drives(labelled, options.drives));
     }
   }
@@ -128,28 +129,19 @@ Task<Result<void>> Node::open_drives() {
   options.store.on_receipt = [this](const ShardKey& key, WriteId write_id) {
     if (parts_->care) parts_->care->exact_marks().new_shards().note_stored({key, write_id});
   };
-  options.store.gives_receipts = [this] {
-    if (parts_->care && parts_->care->has_exact_marks()) return true;
-    return parts_->state_machine && parts_->state_machine->feature_level() >= feature::kExactMarks;
-  };
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
   parts_->saver = std::make_unique<drives::NodeSaver>(metadata_env_, config(), *parts_->drives);
-  parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);
   parts_->local_shards =
-      std::make_unique<shard::LoopLocalShards>(env_, env_.executor, *parts_->gate);
+      std::make_unique<shard::LoopLocalShards>(env_, env_.executor, *parts_->drives);
   parts_->shard_server = std::make_unique<shard::ShardServer>(env_, *parts_->local_shards);
   parts_->shard_server->attach(parts_->server);
   parts_->shards = std::make_unique<shard::RoutedShardService>(
       env_, config().node_id, parts_->local_shards.get(), parts_->client,
       config().tunables.peer_streams_max);
-  parts_->shards->relay().attach(parts_->server, [this] {
-    const bool can_relay = cluster_level() >= feature::kShardRelay;
-    return can_relay ? others() : std::vector<NodeId>{};
-  });
+  parts_->shards->relay().attach(parts_->server, [this] { return others(); });
   co_return Result<void>{};
 }
 
-// DriveCare keeps asking for the level until the cluster has exact marks.
 FeatureLevel Node::cluster_level() const {
   return std::max(parts_->state_machine->feature_level(), parts_->meta->known_level());
 }
@@ -174,10 +166,9 @@ Task<Result<void>> Node::queue_repairs(std::vector<ShardKey> damaged) {
 
 void Node::open_drive_tasks() {
   repair::DriveCareOptions care = options_.care;
-  care.exact_note_path = config().data_dir + "/drives.marked";
   care.report_interval = options_.write_epoch_interval;
   parts_->care = std::make_unique<repair::DriveCare>(env_, config().node_id, care, *parts_->meta,
-                                                     *parts_->drives, *parts_->gate);
+                                                     *parts_->drives);
   repair::DriveBalanceOptions balance = options_.balance;
   balance.self = config().node_id;
   balance.note_path = config().data_dir + "/drives.moving";
@@ -223,15 +214,15 @@ void Node::open_drive_tasks() {
                                           check_journal,
                                           scrub_metadata};
   parts_->drive_manager = std::make_unique<drives::DriveManager>(env_, parts);
-  const drives::DriveRouter::Parts router{
-      config().node_name,     state(),        registry(), parts_->peers,
-      *parts_->drive_manager, parts_->client, meta()};
+  const drives::DriveRouter::Parts router{config().node_name, registry(), parts_->peers,
+                                          *parts_->drive_manager, parts_->client};
   parts_->drive_router = std::make_unique<drives::DriveRouter>(env_.clock, router);
 }
 
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 
-// Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
+// Makes the copies follow the node's drives and erasure coding scheme until Copies::close(). Must
+// not start below kLowestServedLevel: an old release may ignore new copies.
 Task<void> Node::follow_drives() {
   const auto space = co_await metadata_env_.files.space(config().data_dir);
   const std::uint64_t file_system = space ? space->failure_domain() : 0;
@@ -239,8 +230,7 @@ Task<void> Node::follow_drives() {
     drives::CopyFacts facts;
     facts.configured = config().metadata.copies;
     facts.rs = rs();
-    facts.level = state().feature_level();
-    facts.is_voter = replica().status().is_voter;
+    facts.is_voter = replica().status().is_voter && state().is_initialised();
     facts.data_dir = config().data_dir;
     facts.file_system = file_system;
     facts.configured_disk = config().configured_data_disk;

@@ -48,8 +48,6 @@ class LocalShards {
   virtual Task<Result<Lease>> lease(PooledKey, WriteId, SegmentIndex, std::uint16_t, Instant) {
     co_return Lease{};
   }
-  // False while a lease may be used only once. Any thread.
-  virtual bool is_readable() const { return true; }
   // Null unless the drives are in several pools. Any thread.
   virtual PoolReads* pool_reads() { return nullptr; }
   // For another node, which checks the payloads against the headers. Here the headers are checked,

@@ -63,14 +63,13 @@ class ShardWriter {
   // error or time-out: unknown.
   virtual Task<Result<void>> commit(Instant deadline) = 0;
   // As commit(), but a shard of the same generation that the store already has stays, and this one
-  // does not come to be. The answer names the try that is stored. Stores know this from the second
-  // feature level on.
+  // does not come to be. The answer names the try that is stored.
   virtual Task<Result<WriteId>> commit_unless_stored(Instant deadline) = 0;
   // After a successful commit of a shard that has to be apart from others (see create()): where it
   // is, and where the node has the others. For a shard of the first generation the others may be
   // left out: their own commits name their drives. Empty for all other shards.
   virtual std::vector<ShardDrive> drives() const { return {}; }
-  // After a successful commit. Empty below feature::kExactMarks.
+  // After a successful commit. Empty from a node of 0.7.0 that has only just started.
   virtual ShardReceipt receipt() const { return {}; }
 };
 
@@ -96,8 +95,7 @@ class ShardService {
  public:
   virtual ~ShardService() = default;
   // `apart`: the other roles of the chunk that this node holds, or will hold. The node stores the
-  // shard on a drive without any of them. NoSpace or Unavailable: it has no such drive. Not empty
-  // only in clusters of the fourth feature level.
+  // shard on a drive without any of them. NoSpace or Unavailable: it has no such drive.
   virtual Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, PooledKey key,
                                                             ShardStamp stamp, RoleSet apart,
                                                             Instant deadline) = 0;

@@ -9,10 +9,8 @@ namespace {
 
 std::size_t wanted_copies(const CopyFacts& facts) {
   if (facts.configured == 1 || facts.drives.size() < raft::kCopyDrivesMin) return 1;
-  // Below this level the node can be downgraded to release 0.1.0, which would ignore the copies.
-  // Release 0.2.0 reads their records and ends them safely.
-  const bool is_automatic = facts.is_voter && facts.level >= feature::kAutomaticCopies;
-  const std::uint32_t derived = is_automatic ? node::copies_for(facts.rs, facts.drives.size()) : 1;
+  const std::uint32_t derived =
+      facts.is_voter ? node::copies_for(facts.rs, facts.drives.size()) : 1;
   return std::min<std::size_t>(std::max(derived, facts.configured), facts.drives.size());
 }
 

@@ -9,7 +9,6 @@ namespace {
 CopyFacts facts_on(const std::vector<std::uint64_t>& file_systems) {
   CopyFacts facts;
   facts.rs = {2, 1};
-  facts.level = FeatureLevel::fifth;
   facts.is_voter = true;
   facts.data_dir = "/data";
   facts.file_system = 1;
@@ -41,9 +40,9 @@ TEST(CopyPlan, the_number_of_copies_follows_drives_and_parity) {
   EXPECT_EQ(plan_copies(facts).wanted, 1u);
 }
 
-TEST(CopyPlan, copies_are_not_automatic_while_a_downgrade_would_ignore_them) {
+TEST(CopyPlan, copies_are_automatic_only_on_a_voter) {
   CopyFacts facts = facts_on({1, 2, 3});
-  facts.level = FeatureLevel::first;
+  facts.is_voter = false;
   EXPECT_EQ(plan_copies(facts).wanted, 1u);
   facts.configured = 2;
   EXPECT_EQ(plan_copies(facts).wanted, 2u);

@@ -105,7 +105,7 @@ TEST(LoopShards, other_nodes_are_called_directly_only_when_that_is_allowed) {
   EXPECT_EQ(ask(kOther), std::pair(1, 0));  // its address is not known
   shards.set_address(kOther, "127.0.0.1:7700");
   shards.set_address(kSelf, "127.0.0.1:7701");
-  EXPECT_EQ(ask(kOther), std::pair(2, 0));  // an older build may not know such connections
+  EXPECT_EQ(ask(kOther), std::pair(2, 0));  // direct calls are disabled
   is_open = true;
   EXPECT_EQ(ask(kSelf), std::pair(3, 0));   // the drives of this node are the home loop's
   EXPECT_EQ(ask(kOther), std::pair(4, 1));  // it does not get through, and the home loop may

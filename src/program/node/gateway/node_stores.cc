@@ -12,8 +12,6 @@ namespace {
 // With no more loops than this, the home loop has time to read the metadata for all of them. It
 // takes less of the processor, as what that needs stays in the caches of one core.
 constexpr std::uint32_t kLoopsReadAtHome = 4;
-// Below feature::kShardLane, a peer may accept connections from only this many other loops.
-constexpr std::size_t kDiallingLoopsOfOldPeers = 15;
 
 // For the stripes and cached reads of one loop, so that loops share neither a lock nor cache lines.
 std::shared_ptr<BufferPool> make_loop_pool(std::size_t loop_count) {
@@ -47,22 +45,18 @@ object::ObjectOptions Node::object_options() const {
 }
 
 Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
-  const FeatureLevel needed = parts_->other_loops.size() < kDiallingLoopsOfOldPeers
-                                  ? feature::kLoopConnections
-                                  : feature::kShardLane;
-  const auto may_call = [this, needed] {
-    return parts_->groups.is_undivided() && cluster_level() >= needed;
-  };
-  LoopStore::Node node{*parts_->meta,
-                       *parts_->identities,
-                       config().threads > kLoopsReadAtHome ? parts_->state_machine.get() : nullptr,
-                       {config().node_id, env_.executor, *parts_->shards, *parts_->gate, may_call},
-                       chunk_options(),
-                       object_options(),
-                       *parts_->shared_objects,
-                       parts_->meter,
-                       options_.has_room,
-                       [this](const ShardKey& key) { note_damage(key); }};
+  const auto may_call = [this] { return parts_->groups.is_undivided(); };
+  LoopStore::Node node{
+      *parts_->meta,
+      *parts_->identities,
+      config().threads > kLoopsReadAtHome ? parts_->state_machine.get() : nullptr,
+      {config().node_id, env_.executor, *parts_->shards, *parts_->drives, may_call},
+      chunk_options(),
+      object_options(),
+      *parts_->shared_objects,
+      parts_->meter,
+      options_.has_room,
+      [this](const ShardKey& key) { note_damage(key); }};
   node.chunk_options.health = &parts_->chunks->pool_health();
   node.chunk_options.pool = make_loop_pool(config().threads);
   node.shards.pool = node.chunk_options.pool;

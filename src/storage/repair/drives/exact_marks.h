@@ -19,7 +19,8 @@ class DriveMarks;
 namespace predastore::repair {
 
 // Records the runs of a node's drives in the metadata, and has the audit check all shards unless
-// the marks prove that none is lost (docs/internals/drive_marks.md). Used on one loop.
+// the marks prove that none is lost (docs/internals/drive_marks.md). A node without such marks, as
+// after an upgrade or a metadata recovery, always checks all shards. Used on one loop.
 //
 // Order of writes after a loss: apply requests the check, the audit queues the missing shards,
 // apply records the check's end, and the drive list is updated. A restart continues the check.
@@ -38,8 +39,6 @@ class ExactMarks {
   // Call it when a drive changes or a pass ends, and periodically. While a drive is being opened or
   // waited for, it reports rollbacks but starts no check.
   Task<Result<void>> update();
-  // After a full check below feature::kExactMarks.
-  void note_verified() { is_verified_ = true; }
 
   // The repair queue has every shard that the drives lacked when they were opened.
   bool is_verified() const { return is_verified_; }

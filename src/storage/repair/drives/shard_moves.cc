@@ -102,8 +102,6 @@ Task<ShardMoves::Outcome> ShardMoves::finish(Order order, DriveId to, bool names
 
 // Without this mark, a rollback of the drive would lose the only copy unnoticed.
 Task<Result<void>> ShardMoves::raise_mark(DriveId drive, bool has_layout) {
-  PREDA_CO_TRY(const bool is_exact, co_await meta_.has_reached(feature::kExactMarks, soon()));
-  if (!is_exact) co_return Result<void>{};
   meta::pb::RaiseDriveMark command;
   for (const DriveRun& run : drives_.runs()) {
     if (run.has_ended || run.drive != shard::short_id(drive)) continue;

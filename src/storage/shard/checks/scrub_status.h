@@ -9,7 +9,7 @@ inline constexpr int kFaultHistoryDays = 30;
 
 // Nodes exchange these numbers.
 enum class ScrubState : std::uint8_t {
-  unknown = 0,  // the drive is offline, or its node runs an older release
+  unknown = 0,  // the drive is offline
   idle = 1,
   periodic = 2,  // a pass that is spread over the scrub period
   priority = 3,  // a fast pass, after damage or on request

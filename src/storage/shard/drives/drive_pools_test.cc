@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "net/memory_transport.h"
-#include "shard/service/gated_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_server.h"
 #include "shard/testing/drive_set_support.h"
@@ -82,14 +81,6 @@ TEST_F(DrivePools, a_failed_pool_stays_known_and_unavailable_and_fails_no_other)
   machine_.run_for(2 * machine_.options.give_up_after);
   EXPECT_TRUE(machine_.set->is_whole());
   EXPECT_EQ(stat(0, hdd_).error().code, ErrorCode::Unavailable);
-}
-
-TEST_F(DrivePools, a_rollback_suspends_only_the_reads_of_its_pool) {
-  ASSERT_TRUE(put(0, Pool{}) && put(0, hdd_));
-  GatedShards gate{*machine_.set};
-  gate.close(hdd_);
-  EXPECT_TRUE(machine_.run(gate.stat(key_of(0), machine_.soon())));
-  EXPECT_FALSE(machine_.run(gate.stat({key_of(0), hdd_}, machine_.soon())));
 }
 
 TEST_F(DrivePools, a_label_follows_its_disk_and_passes_to_the_replacement) {

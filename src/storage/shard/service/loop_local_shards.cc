@@ -135,7 +135,7 @@ Task<LoopLocalShards::Leased> LoopLocalShards::read_leased(FetchRequest request,
 
 // A request without a write id wants the newest shard of all drives, and so matches no lease.
 LocalShards::Lease LoopLocalShards::find_lease(const FetchRequest& request) {
-  if (env_.clock.now() >= leases_expire_at_ || !shards_.is_readable()) leases_.clear();
+  if (env_.clock.now() >= leases_expire_at_) leases_.clear();
   const auto found = leases_.find(request.key);
   if (found == leases_.end()) return nullptr;
   const ReadLease& kept = *found->second;

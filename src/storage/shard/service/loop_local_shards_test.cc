@@ -3,7 +3,6 @@
 
 #include <boost/asio/strand.hpp>
 
-#include "shard/service/gated_shards.h"
 #include "shard/store/read_lease.h"
 #include "shard/testing/test_support.h"
 
@@ -22,8 +21,7 @@ class LoopLocalShardsTest : public ::testing::Test {
     ASSERT_TRUE(machine_.open());
     Environment other = machine_.env();
     other.executor = boost::asio::make_strand(machine_.loop);
-    gate_ = std::make_unique<GatedShards>(*machine_.store);
-    shards_ = std::make_unique<LoopLocalShards>(other, machine_.env().executor, *gate_);
+    shards_ = std::make_unique<LoopLocalShards>(other, machine_.env().executor, home());
     ASSERT_TRUE(put(1));
     ASSERT_TRUE(fetch());  // takes the lease
   }
@@ -42,11 +40,11 @@ class LoopLocalShardsTest : public ::testing::Test {
     return machine_.run(
         shards_->fetch_records(key_of(1), WriteId{1}, SegmentIndex{0}, 15, machine_.soon()));
   }
+  LocalShards& home() { return *machine_.store; }
   DriveStatus status() const { return machine_.store->status(); }
 
   TestMachine machine_;
   int drive_errors_ = 0;
-  std::unique_ptr<GatedShards> gate_;
   std::unique_ptr<LoopLocalShards> shards_;
 };
 
@@ -70,11 +68,7 @@ TEST_F(LoopLocalShardsTest, a_replacement_revokes_the_lease) {
   EXPECT_EQ(fetch().error().code, ErrorCode::NotFound);
 }
 
-TEST_F(LoopLocalShardsTest, a_closed_gate_and_a_failed_drive_stop_leased_reads) {
-  gate_->close(Pool{});
-  EXPECT_EQ(fetch().error().code, ErrorCode::Unavailable);
-  gate_->open();
-  EXPECT_TRUE(fetch());
+TEST_F(LoopLocalShardsTest, a_failed_drive_stops_leased_reads) {
   machine_.store->take_out(make_error(ErrorCode::Io, "injected"));
   EXPECT_EQ(fetch().error().code, ErrorCode::Unavailable);
   EXPECT_EQ(put(2).error().code, ErrorCode::Unavailable);
@@ -93,7 +87,7 @@ TEST_F(LoopLocalShardsTest, a_read_error_counts_once_against_the_drive) {
 TEST_F(LoopLocalShardsTest, adjacent_extents_take_one_read) {
   std::vector<Segment> segments;
   auto writer =
-      machine_.run(gate_->begin(key_of(2), stamp_of(2), RoleSet{}, machine_.soon())).value();
+      machine_.run(home().begin(key_of(2), stamp_of(2), RoleSet{}, machine_.soon())).value();
   for (std::uint32_t i = 0; i < 15; ++i) {
     segments.push_back(segment_of(2, i, 50'000 + i));
     segments.back().codec = 1;
@@ -114,7 +108,7 @@ TEST_F(LoopLocalShardsTest, adjacent_extents_take_one_read) {
     EXPECT_EQ(std::exchange(reads, 0), 1);
   };
   expect_one_read(*shards_);
-  expect_one_read(*gate_);
+  expect_one_read(home());
   machine_.disk.fault = nullptr;
 
   // The later extents of such a read are checked too.
@@ -129,15 +123,15 @@ TEST_F(LoopLocalShardsTest, adjacent_extents_take_one_read) {
   ASSERT_NE(at, std::string::npos);
   file[at] = static_cast<char>(file[at] ^ 1);
   expect_damage(*shards_);
-  expect_damage(*gate_);
+  expect_damage(home());
   file.resize(at);
   expect_damage(*shards_);
-  expect_damage(*gate_);
+  expect_damage(home());
 }
 
 TEST_F(LoopLocalShardsTest, all_loops_share_the_read_budget) {
   auto at_home = machine_.run(
-      gate_->fetch_records(key_of(1), WriteId{1}, SegmentIndex{0}, 15, machine_.soon()));
+      home().fetch_records(key_of(1), WriteId{1}, SegmentIndex{0}, 15, machine_.soon()));
   const auto here = fetch();
   ASSERT_TRUE(at_home && here);
   EXPECT_EQ(fetch().error().code, ErrorCode::TimedOut);

@@ -9,7 +9,6 @@
 #include "env/run_task.h"
 #include "net/memory_transport.h"
 #include "shard/drives/drive_set.h"
-#include "shard/service/gated_shards.h"
 #include "shard/service/loop_local_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_server.h"
@@ -46,7 +45,6 @@ class ShardLoops : public ::testing::Test {
     options_.make_access = [this](const std::string&) { return host_.make_drive(""); };
     drives_ = run_until_done(host_.loop, DriveSet::open(env_, options_)).value();
     run_until_done(host_.loop, drives_->wait_until_opened());
-    gate_ = std::make_unique<GatedShards>(*drives_);
   }
   void TearDown() override {
     if (drives_) {
@@ -109,7 +107,7 @@ class ShardLoops : public ::testing::Test {
     net::MemoryNetwork network{env};
     const auto server_end = network.endpoint(kServer);
     const auto peer_end = network.endpoint(kPeer);
-    LoopLocalShards local{env, env_.executor, *gate_,
+    LoopLocalShards local{env, env_.executor, *drives_,
                           std::make_shared<BufferPool>(kFetchBodyMaxBytes)};
     rpc::Server server{env, *server_end, home_server_, [] { return true; }};
     ShardServer shard_server{env, local, 2min};
@@ -163,7 +161,6 @@ class ShardLoops : public ::testing::Test {
   std::string directory_;
   DriveSetOptions options_;
   std::unique_ptr<DriveSet> drives_;
-  std::unique_ptr<GatedShards> gate_;
   net::MemoryNetwork home_network_{env_};
   std::unique_ptr<net::Transport> home_end_ = home_network_.endpoint(kServer);
   rpc::Server home_server_{env_, *home_end_, 3};

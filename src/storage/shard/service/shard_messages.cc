@@ -210,8 +210,6 @@ constexpr auto kStoredTryFields = [](auto& io, auto& write_id) {
   io.end();
 };
 
-std::string encode_stored_try(WriteId write_id) { return wire::encode(kStoredTryFields, write_id); }
-
 Result<WriteId> decode_stored_try(ByteSpan body) {
   return wire::decode<WriteId>(kStoredTryFields, body, "malformed commit response");
 }

@@ -23,19 +23,19 @@ namespace predastore::shard {
 //   relay_fetch_shard
 //                  request := node:u64, then a fetch_shard request for that node
 //                  answer  := that node's answer, unchanged
-//   store_shard    request := key stamp, then frame* on the stream; the answer is empty
+//   store_shard    request := key stamp, then frame* on the stream
 //                  frame   := 1:u8 index:u32 logicalLength:u32 codec:u8 crc32:u32
 //                             storedLength:u32 payload
 //                           | 2:u8 segmentCount:u32 crc32:u32 remainingMs:u32
 //                             (the commit, once, the last)
 //                           | 3:u8 segmentCount:u32 crc32:u32 remainingMs:u32
-//                             (a commit that yields to a shard of the same generation;
-//                             the answer is writeId:u64, of the one that is stored)
+//                             (a commit that yields to a shard of the same generation)
+//                  answer  := writeId:u64 count:u8 (role:u8 drive:u64)* run:u64 sequence:u64
+//                             (the try that is stored, ShardWriter::drives() and the receipt)
 //   store_shard_apart
 //                  request := key stamp apart:u32, then frame* as above
 //                             (bit i of apart: role i of the chunk is to be on another drive)
-//                  answer  := writeId:u64 count:u8 (role:u8 drive:u64)*
-//                             (to both kinds of commits: ShardWriter::drives())
+//                  answer  := as above
 //   delete_shards  request := count:u32 (key generation:u32 writeId:u64)*
 //                  answer  := (empty)
 //   stat_shards    request := count:u32 key*
@@ -45,8 +45,8 @@ namespace predastore::shard {
 //   status         := 0 or an error code + 1, all else then being zero
 //
 // A request ends with the pool of each key (length:u32 name), unless all are in the default pool.
-// From feature level 23, every commit gets the answer of store_shard_apart, followed by the receipt
-// (run:u64 sequence:u64).
+// A node of 0.7.0 omits the receipt until it has learnt the feature level. Its answer to
+// store_shard is then empty, or only the write id after a commit that yields.
 inline constexpr std::size_t kFetchHeadSizeBytes = 9;
 inline constexpr std::size_t kSegmentFrameSizeBytes = 17;  // behind its first byte
 inline constexpr std::size_t kCommitFrameSizeBytes = 12;
@@ -118,7 +118,6 @@ struct CommitFrame {
 };
 std::string encode_commit_frame(const CommitFrame& frame);
 Result<CommitFrame> decode_commit_frame(ByteSpan bytes);  // behind its first byte
-std::string encode_stored_try(WriteId write_id);
 Result<WriteId> decode_stored_try(ByteSpan body);
 
 std::string encode_delete_request(const std::vector<ShardRemoval>& removals);

@@ -18,7 +18,7 @@ struct FetchRequest;
 // verifies the checksums. Used on one loop.
 class ShardRelay {
  public:
-  // The other nodes of the cluster; none below the sixth feature level.
+  // The other nodes of the cluster.
   using Peers = std::function<std::vector<NodeId>()>;
 
   ShardRelay(Environment env, rpc::Client& client) : env_(env), client_(client) {}

@@ -154,12 +154,8 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
         PREDA_CO_CHECK(co_await writer->commit(deadline));
       }
       stored.receipt = writer->receipt();
-      if (!apart.empty() || !stored.receipt.is_empty()) {
-        stored.drives = writer->drives();
-        co_return BufferChain{Buffer::take(encode_stored_apart(stored))};
-      }
-      if (!yields) co_return BufferChain{};
-      co_return BufferChain{Buffer::take(encode_stored_try(stored.write_id))};
+      stored.drives = writer->drives();
+      co_return BufferChain{Buffer::take(encode_stored_apart(stored))};
     }
     PREDA_CO_TRY(SegmentFrame frame, decode_segment_frame(bytes));
     PREDA_CO_TRY(frame.segment.stored,

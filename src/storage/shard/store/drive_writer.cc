@@ -250,8 +250,8 @@ Task<Result<void>> DriveWriter::commit(std::shared_ptr<ShardTry> attempt, Instan
   auto decision = record.decision;
   enqueue(std::move(record));
   PREDA_CO_CHECK(co_await await_decision(std::move(decision), deadline));
-  attempt->receipt = receipt();
-  if (options_->on_receipt && !attempt->receipt.is_empty() && attempt->stored_instead == WriteId{})
+  attempt->receipt = position_;
+  if (options_->on_receipt && attempt->stored_instead == WriteId{})
     options_->on_receipt(attempt->key, attempt->stamp.write_id);
   co_return Result<void>{};
 }

@@ -111,12 +111,8 @@ class DriveWriter {
   std::uint64_t written_bytes() const { return counters_.written_bytes; }
   Instant synced_at() const { return synced_at_; }  // or opened
   Sequence last_decision() const { return last_decision_; }
-  // The open run, and its last durable decision.
+  // The open run, and its last durable decision. Covers every shard that is committed so far.
   const ShardReceipt& position() const { return position_; }
-  // Covers every shard that is committed so far.
-  ShardReceipt receipt() const {
-    return options_->gives_receipts && options_->gives_receipts() ? position_ : ShardReceipt{};
-  }
   std::uint64_t used_bytes() const { return used_bytes_; }
   const SpaceLimits& limits() const { return limits_; }
   DriveSpace space_for_compaction() const;

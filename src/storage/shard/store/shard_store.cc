@@ -236,7 +236,7 @@ std::vector<DriveRun> ShardStore::runs() const {
   return all;
 }
 
-ShardReceipt ShardStore::receipt() const { return writer_->receipt(); }
+ShardReceipt ShardStore::receipt() const { return writer_->position(); }
 
 void ShardStore::note_error(DriveErrorKind kind, const Error& error) {
   if (kind == DriveErrorKind::read) ++read_error_count_;

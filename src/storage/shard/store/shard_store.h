@@ -107,8 +107,7 @@ struct ShardStoreOptions {
   std::function<void(const Damage&)> on_damage;  // on the loop; may be empty
   // Adds the scrub's findings to the repair queue, durably. May be empty.
   std::function<Task<Result<void>>(std::vector<ShardKey> shards)> queue_repairs;
-  std::function<bool()> has_clients;     // on this node; may be empty
-  std::function<bool()> gives_receipts;  // the cluster has feature::kExactMarks; may be empty
+  std::function<bool()> has_clients;                         // on this node; may be empty
   std::function<void(const ShardKey&, WriteId)> on_receipt;  // the shard is durable; may be empty
   JournalFiles journal;
   // As on_damage; after every file, and once before the first. It is logged as well, every some
@@ -149,10 +148,9 @@ struct DriveStatus {
   std::uint64_t abandoned_file_count = 0;  // files given up after a failed write or sync
   std::uint64_t read_error_count = 0;      // input/output errors of reads
   std::uint64_t write_error_count = 0;     // and of writes, syncs and new files
-  // Older nodes report zeros.
-  std::uint64_t disk = 0;         // see DiskIdentity
-  std::uint64_t size_bytes = 0;   // of the file system; see nominal_bytes()
-  std::uint64_t limit_bytes = 0;  // the configured capacity; 0: none
+  std::uint64_t disk = 0;                  // see DiskIdentity
+  std::uint64_t size_bytes = 0;            // of the file system; see nominal_bytes()
+  std::uint64_t limit_bytes = 0;           // the configured capacity; 0: none
 
   // Drives of a node with the same one fail together; 0: unknown.
   std::uint64_t failure_domain() const { return disk != 0 ? disk : file_system; }
