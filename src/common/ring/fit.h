@@ -5,7 +5,7 @@
 // Fits the weights of one ring to the sizes of its nodes. All functions are pure.
 namespace predastore::ring {
 
-// Releases before feature::kBalancing did not record who set a weight, but only operators did.
+// Releases before 0.6.0 did not record who set a weight, but only operators did.
 inline bool is_pinned(const RingSlot& slot) {
   return slot.weight_source == WeightSource::pinned ||
          (slot.weight_source == WeightSource::unspecified && slot.weight > 0 &&

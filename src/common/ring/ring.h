@@ -12,7 +12,7 @@ namespace predastore::ring {
 
 // By node: each node has one shard of a chunk at most.
 inline constexpr std::uint32_t kAlgorithmVersion = 1;
-// By drive: for rings with fewer nodes than a chunk has shards. From the fourth feature level on.
+// By drive: for rings with fewer nodes than a chunk has shards.
 inline constexpr std::uint32_t kByDriveVersion = 2;
 inline constexpr std::uint32_t kDrivesPerNodeMax = 32;
 inline constexpr std::uint32_t kVnodesPerSlotMax = 4096;

@@ -65,9 +65,8 @@ struct RebuildRequest {
   WriteEpoch write_epoch;  // taken before the rebuild, for its shards and the swap
   std::vector<RebuildTarget> targets;
   // Where another rebuild has left a shard of the same generation, that one is named; unless it is
-  // older than this epoch, and so too old for any layout. Taken before the layout was read. From
-  // the second feature level on; none: the new shard replaces the other one.
-  std::optional<WriteEpoch> nameable_since = std::nullopt;
+  // older than this epoch, and so too old for any layout. Taken before the layout was read.
+  WriteEpoch nameable_since{};
   // Awaited before the commits, so that concurrent rebuilds can share a sync. May be empty.
   std::function<Task<void>()> before_commit{};
 };

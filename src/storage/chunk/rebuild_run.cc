@@ -214,15 +214,11 @@ Task<Result<void>> RebuildRun::commit() {
 
 // `output` is one of this run. Answers with the try that is stored.
 Task<Result<StoredTry>> RebuildRun::commit(Output& output, Instant deadline) {
-  if (!request_.nameable_since) {
-    PREDA_CO_CHECK(co_await output.writer->commit(deadline));
-    co_return StoredTry{output.write_id, request_.write_epoch};
-  }
   WrittenShard shard;
   shard.node = output.node;
   shard.key = key_of(layout(), output.role);
   shard.stamp = stamp_of(output);
-  shard.nameable_since = *request_.nameable_since;
+  shard.nameable_since = request_.nameable_since;
   shard.segment_count = segment::segment_count(layout().size_bytes, layout().rs, output.role);
   auto stored =
       co_await commit_or_adopt(&service_.shards_, output.writer.get(), std::move(shard), deadline);

@@ -28,7 +28,7 @@ struct StoredTry {
 // rebuild that was faster, or ended before its layout was accepted. That one has the same bytes. It
 // is read whole and stays, so that the layout names what the store holds, whoever wins. One that is
 // damaged, or too old to be named, is removed, and the answer is Conflict: the next try takes its
-// place. Both pointers outlive the call. From the second feature level on.
+// place. Both pointers outlive the call.
 Task<Result<StoredTry>> commit_or_adopt(shard::ShardService* shards, shard::ShardWriter* writer,
                                         WrittenShard shard, Instant deadline);
 

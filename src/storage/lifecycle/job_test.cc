@@ -57,14 +57,15 @@ TEST_F(LifecycleTest, a_full_feed_postpones_expirations_without_failing_the_job)
 }
 
 TEST_F(LifecycleTest, removing_its_successors_does_not_restart_the_age_of_a_version) {
-  for (const FeatureLevel level : {feature::kCompleteMoves, feature::kNoncurrentTime}) {
+  // Versions that became noncurrent at level 12 have no stored time.
+  for (const FeatureLevel level : {FeatureLevel::twelfth, kBuildFeatureLevel}) {
     restart(level);
     enable_versioning();
     ASSERT_TRUE(put("k", 1));
     const std::string first = versions_of("k").front().version_id;
     ASSERT_TRUE(put("k", 2));
-    if (level != feature::kNoncurrentTime) {
-      ASSERT_TRUE(run(service().raise_feature_level(level, feature::kNoncurrentTime, soon())));
+    if (level != kBuildFeatureLevel) {
+      ASSERT_TRUE(run(service().raise_feature_level(level, kBuildFeatureLevel, soon())));
     }
     Rule daily = noncurrent_rule(1);
     daily.id = "daily";

@@ -9,8 +9,6 @@ Task<Result<void>> Scheduler::run_once() {
   const Instant deadline = env_.clock.now() + 10s;
   is_purging_ = false;
   is_day_shortened_ = false;
-  PREDA_CO_TRY(const bool is_available, co_await meta_.has_reached(feature::kLifecycle, deadline));
-  if (!is_available) co_return Result<void>{};
   meta::LifecycleClient client{meta_};
   PREDA_CO_TRY(const meta::LifecycleStatus status,
                co_await client.status(meta::LifecycleDetail::buckets, deadline));

@@ -91,12 +91,11 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
                                                   PartNumber part_number,
                                                   meta::WriteContext context, BodySource& body,
                                                   const NewEncryption& encryption) {
-  const RsConfig rs = context.bucket.rs;
-  const bool is_queued_by_apply = context.feature_level >= feature::kConversion;
   const bool has_pools = context.rings != nullptr;
   const Pool pool = context.ring.pool;
   const Instant started_at = env_.clock.now();
-  Upload upload{*this, bucket, std::move(key), part_number, std::move(context), body, encryption};
+  Upload upload{*this, std::move(bucket), std::move(key), part_number, std::move(context),
+                body,  encryption};
   Result<Uploaded> uploaded = co_await upload.run();
   const bool lacks_space = !uploaded && uploaded.error().code == ErrorCode::NoSpace &&
                            reason_of(uploaded) == Reason::none;
@@ -104,11 +103,6 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
     co_return make_error(ErrorCode::Unavailable, "a full node has not reported its drives yet");
   if (lacks_space && has_pools)
     co_return make_error(Reason::pool_full, pool.name() + ": " + uploaded.error().detail);
-  if (!uploaded || is_queued_by_apply) co_return uploaded;
-  // If the request is lost, the chunks keep their spare shard and only use more space.
-  const auto is_narrowed = [rs](const ChunkLayout& layout) { return layout.rs != rs; };
-  if (std::ranges::any_of(uploaded->layouts, is_narrowed))
-    (void)co_await meta_.request_migration(std::move(bucket), meta_deadline());
   co_return uploaded;
 }
 

@@ -144,16 +144,12 @@ TEST(ObjectPut, the_clients_checksum_is_kept_and_held_against_the_chunks) {
   EXPECT_FALSE(test.meta.objects.contains("other"));
 }
 
-TEST(ObjectPut, a_checksum_that_older_nodes_do_not_know_is_not_stored_beside_them) {
+TEST(ObjectPut, an_md5_checksum_is_stored) {
   TestStore test{3};
   TextBody body{"hello"};
   body.sent = {ChecksumAlgorithm::md5, ChecksumType::full_object, digest::md5("hello")};
   EXPECT_EQ(test.put("new", body)->checksum, body.sent);
   EXPECT_EQ(test.text("new"), "hello") << "read and verified";
-  test.meta.feature_level = FeatureLevel::second;
-  TextBody again{"hello"};
-  again.sent = body.sent;
-  EXPECT_EQ(test.put("old", again)->checksum.algorithm, ChecksumAlgorithm::crc64nvme);
 }
 
 TEST(ObjectPut, every_write_has_an_id_of_its_own) {
@@ -164,16 +160,14 @@ TEST(ObjectPut, every_write_has_an_id_of_its_own) {
   EXPECT_NE(first.parts[0].object_id, second.parts[0].object_id);
 }
 
-TEST(ObjectPut, ids_are_ordered_by_bucket_and_time_once_the_cluster_has_the_feature) {
+TEST(ObjectPut, ids_are_ordered_by_bucket_and_time) {
   const ObjectId fixed =
       make_ordered_id(Incarnation{0x0102030405060708}, 0x0A0B0C0D0E0F, {std::byte{0xFF}});
   EXPECT_EQ(to_hex(fixed.span()), "01020304050607080a0b0c0d0e0fff" + std::string(34, '0'));
 
   TestStore test{3};
-  const auto next_id = [&test] { return test.put("key", std::string{"x"})->parts[0].object_id; };
-  EXPECT_TRUE(is_ordered_id(next_id(), Incarnation{77}));
-  test.meta.feature_level = FeatureLevel::sixth;
-  EXPECT_FALSE(is_ordered_id(next_id(), Incarnation{77}));
+  const auto record = test.put("key", std::string{"x"}).value();
+  EXPECT_TRUE(is_ordered_id(record.parts[0].object_id, Incarnation{77}));
 }
 
 TEST(ObjectPut, a_body_of_unknown_length_and_odd_pieces_is_stored_whole) {

@@ -30,7 +30,7 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
       batches_(store.env_.clock, body, memory_.put, memory_.put_batches),
       encryption_(encryption),
       chunk_size_bytes_(store.options_.chunk_size_bytes),
-      object_id_(chunk::new_object_id(store.env_, context_.feature_level, context_.bucket, key_)),
+      object_id_(chunk::new_object_id(store.env_, context_.bucket)),
       rs_(context_.bucket.rs),
       hash_(std::make_shared<HashLane>(store.env_.clock, store.hashes_,
                                        store.options_.hash_backlog_max)),
@@ -358,8 +358,7 @@ Result<void> Upload::add_checksums(Uploaded& uploaded) const {
   const ObjectChecksum own = default_checksum(uploaded.layouts);
   PREDA_TRY(uploaded.open_checksum, checksum(own));
   PREDA_TRY(uploaded.part.checksum, seal(uploaded.open_checksum));
-  if (part_number_.value() != 0 && uploaded.open_checksum.algorithm != own.algorithm &&
-      context_.feature_level >= feature::kDefaultPartChecksum) {
+  if (part_number_.value() != 0 && uploaded.open_checksum.algorithm != own.algorithm) {
     PREDA_TRY(uploaded.part.default_checksum, seal(own));
   }
   return {};
@@ -384,8 +383,6 @@ ObjectChecksum Upload::default_checksum(const std::vector<ChunkLayout>& layouts)
 Result<ObjectChecksum> Upload::checksum(const ObjectChecksum& own) const {
   ObjectChecksum theirs = body_.checksum();
   if (theirs.algorithm == ChecksumAlgorithm::none) return own;
-  // Verified, but older nodes could not read it.
-  if (context_.feature_level < info_of(theirs.algorithm).feature_level) return own;
   if (theirs.algorithm == own.algorithm && theirs.value != own.value)
     return make_error(ErrorCode::Corruption,
                       "the stored data does not match the verified checksum");

@@ -33,7 +33,6 @@ class FakeMeta final : public meta::ObjectService {
 
   std::uint32_t inline_max_bytes = 0;
   Compression compression = Compression::none;
-  FeatureLevel feature_level = kBuildFeatureLevel;
 
   std::map<std::string, ObjectRecord> objects;
   std::map<std::string, std::string> inline_bytes;  // by key
@@ -103,9 +102,10 @@ class FakeMeta final : public meta::ObjectService {
       context.set_write_epoch(3);
       context.set_compression(static_cast<std::uint32_t>(compression));
       context.set_inline_max_bytes(inline_max_bytes);
-      context.set_feature_level(static_cast<std::uint32_t>(feature_level));
+      context.set_feature_level(static_cast<std::uint32_t>(kBuildFeatureLevel));
     } else if (request.has_cluster_state()) {
-      answer.mutable_cluster_state()->set_feature_level(static_cast<std::uint32_t>(feature_level));
+      answer.mutable_cluster_state()->set_feature_level(
+          static_cast<std::uint32_t>(kBuildFeatureLevel));
     } else if (request.has_get_upload()) {
       const auto found = uploads_.find(request.get_upload().upload_id());
       if (found == uploads_.end()) return make_error(Reason::no_upload);

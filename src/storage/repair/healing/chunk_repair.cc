@@ -50,15 +50,12 @@ bool is_away(const Error& error) {
 }
 
 ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::RepairService& meta,
-                         chunk::ChunkService& chunks, shard::ShardService& shards,
-                         OnDamage on_damage, jobs::Throttle::Load load)
+                         chunk::ChunkService& chunks, shard::ShardService& shards)
     : env_(env),
       options_(options),
       meta_(meta),
       chunks_(chunks),
       shards_(shards),
-      on_damage_(std::move(on_damage)),
-      load_(std::move(load)),
       slots_(env.clock, options.at_once) {}
 
 Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
@@ -111,22 +108,18 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order,
   if (!item && item.error().code == ErrorCode::NotFound) co_return answer_of(RepairOutcome::gone);
   if (!item) co_return item.error();
   const ChunkLayout& current = item->layout;
-  const bool is_distributed = cluster.feature_level >= feature::kDistributedRepair;
-  // With drive budgets, the leader has already yielded to clients.
-  jobs::Throttle throttle{env_, stop_, order.bytes_per_second,
-                          is_distributed ? jobs::Throttle::Load{} : load_};
+  // The leader's drive budget has already yielded to clients.
+  jobs::Throttle throttle{env_, stop_, order.bytes_per_second};
   Examination found = start_examination(order, *item, cluster);
   found.member = member;
   if (found.targets.empty() && !found.is_complete && !order.is_damaged)
     co_return answer_of(RepairOutcome::waiting);
   // The order came from an obsolete hint.
-  if (is_distributed && order.has_work() && found.targets.empty() && found.is_complete &&
-      item->damaged.empty())
+  if (order.has_work() && found.targets.empty() && found.is_complete && item->damaged.empty())
     co_return answer_of(RepairOutcome::gone);
   Examination direct = found;
   bool is_direct = !order.is_damaged;
-  if (!is_direct && is_distributed)
-    is_direct = co_await add_absent_shards(*item, &direct, deadline);
+  if (!is_direct) is_direct = co_await add_absent_shards(*item, &direct, deadline);
   if (is_direct && !direct.targets.empty()) {
     const auto incarnation = co_await incarnation_of(current, found.relocated, deadline);
     if (incarnation) {  // without it there is no shard that could be read
@@ -149,8 +142,7 @@ ChunkRepair::Examination ChunkRepair::start_examination(const RepairOrder& order
   Examination found;
   found.reports_seen = item.report_count;
   found.write_epoch = cluster.write_epoch;
-  if (cluster.feature_level >= feature::kStrictRepair)
-    found.nameable_since = cluster.oldest_accepted();
+  found.nameable_since = cluster.oldest_accepted();
   for (const Relocation& relocation : order.relocations) {
     if (!is_still_valid(relocation, item.layout, cluster)) continue;
     found.targets.push_back({relocation.role, relocation.to});
@@ -198,9 +190,7 @@ Task<Result<RepairAnswer>> ChunkRepair::examine_and_rebuild(meta::RepairItem ite
   const ChunkLayout& current = item.layout;
   const std::vector<chunk::RebuildTarget> missing = std::exchange(found.targets, {});
   co_await examine(current, &found, deadline);
-  if (found.nameable_since) {
-    PREDA_CO_CHECK(co_await report_found(item, &found, deadline));
-  }
+  PREDA_CO_CHECK(co_await report_found(item, &found, deadline));
   if (found.shards_good == 0 && found.targets.size() + missing.size() > 0) {
     const auto incarnation = co_await incarnation_of(current, found.relocated, deadline);
     if (incarnation) {
@@ -290,10 +280,8 @@ meta::SwapLayout ChunkRepair::swap_of(ChunkLayout layout, const Examination& fou
   meta::SwapLayout swap;
   swap.write_epoch = layout.write_epoch;
   swap.layout = std::move(layout);
-  if (found.nameable_since) {
-    swap.good_roles = found.good;
-    swap.reports_seen = found.reports_seen;
-  }
+  swap.good_roles = found.good;
+  swap.reports_seen = found.reports_seen;
   return swap;
 }
 
@@ -308,7 +296,7 @@ Task<Result<void>> ChunkRepair::swap_layout(ChunkLayout layout, const Examinatio
 Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination found,
                                                 Instant deadline, jobs::Throttle* throttle) {
   if (found.targets.empty()) {
-    const bool is_news = found.is_complete || (found.nameable_since && found.is_any_report_good);
+    const bool is_news = found.is_complete || found.is_any_report_good;
     if (!is_news) co_return answer_of(RepairOutcome::waiting);
     // What was reported is there and good: the next generation says so.
     layout.generation = next(layout.generation);
@@ -337,15 +325,7 @@ Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination 
   const auto swapped = co_await swap_layout(*std::move(rebuilt), found, deadline);
   if (!swapped && swapped.error().code == ErrorCode::NotFound)
     co_return answer_of(RepairOutcome::gone);  // deleted meanwhile
-  if (!swapped) {
-    // Another repair (an earlier leader's, or an earlier try of this one whose swap was slow) may
-    // have had its layout accepted. Both name the same shards, unless the later ones replaced the
-    // first: then all of the chunk is looked at again.
-    for (const chunk::RebuildTarget& target : found.targets) {
-      if (!found.nameable_since) on_damage_(key_of(before, target.role));
-    }
-    co_return swapped.error();
-  }
+  if (!swapped) co_return swapped.error();
   ++chunks_repaired_;
   bytes_repaired_ += size_bytes;
   co_return answer_of(RepairOutcome::repaired);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -35,13 +34,9 @@ struct ChunkRepairOptions {
 // next repair names it.
 class ChunkRepair {
  public:
-  using OnDamage = std::function<void(const ShardKey&)>;
-
-  // Everything given by reference outlives this. `on_damage`: into the repair queue. `load`: what
-  // clients want of this node.
+  // Everything given by reference outlives this.
   ChunkRepair(Environment env, ChunkRepairOptions options, meta::RepairService& meta,
-              chunk::ChunkService& chunks, shard::ShardService& shards, OnDamage on_damage,
-              jobs::Throttle::Load load);
+              chunk::ChunkService& chunks, shard::ShardService& shards);
 
   // An error: try again later. The order's word may be old; what is changed is what is read here.
   Task<Result<RepairAnswer>> repair(RepairOrder order);
@@ -60,9 +55,7 @@ class ChunkRepair {
     std::uint64_t reports_seen = 0;   // before anything was read
     bool is_any_report_good = false;  // a reported shard is among the good ones
     WriteEpoch write_epoch;
-    // From the second feature level on: reports are kept apart, and of two rebuilds of one
-    // generation the first one stays.
-    std::optional<WriteEpoch> nameable_since;
+    WriteEpoch nameable_since;  // see chunk::RebuildRequest
     Incarnation incarnation;
     bool is_complete = true;   // every node answered
     bool is_thorough = false;  // all shards were read
@@ -98,8 +91,6 @@ class ChunkRepair {
   meta::RepairService& meta_;
   chunk::ChunkService& chunks_;
   shard::ShardService& shards_;
-  OnDamage on_damage_;
-  jobs::Throttle::Load load_;
   Semaphore slots_;
   StopSignal stop_{env_.clock};
   bool is_room_told_ = false;  // that it is wanting, until there is some again

@@ -87,11 +87,9 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       meta_(meta),
       nodes_(nodes),
       is_active_(std::move(is_active)),
-      load_(std::move(load)),
-      // Where the budget yields to clients, the rate limit is a plain cap.
-      throttle_(env, *this, options.bytes_per_second,
-                [this] { return load_ && !is_distributed() ? load_() : jobs::ClientLoad{}; }),
-      budget_(env.clock, load_),
+      // The budget yields to clients, so the rate limit is a plain cap.
+      throttle_(env, *this, 0),
+      budget_(env.clock, std::move(load)),
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),
       backlog_(env.clock, options_, meta, planners_, *this, progress_),
@@ -136,7 +134,7 @@ Task<Result<std::size_t>> Healer::round() {
     for (auto& [pool, each] : pools_) each.evacuation.retry_now();
     misplacements_.retry_now();
   }
-  PREDA_CO_CHECK(co_await backlog_.update(cluster_.repair_pending, cluster_.feature_level));
+  PREDA_CO_CHECK(co_await backlog_.update(cluster_.repair_pending));
   bool is_evacuating = false;
   for (auto& pool : pools_) {
     PREDA_CO_CHECK(co_await pool.second.evacuation.update());
@@ -194,8 +192,7 @@ Task<Result<void>> Healer::refresh() {
   PREDA_CO_TRY(RepairSettings settings, co_await fetch_repair_settings(&meta_, call_deadline()));
   settings_read_ = env_.clock.now();
   progress_.is_paused = cluster_.is_heal_paused;
-  throttle_.set_rate(
-      settings.heal_bytes_per_second.value_or(is_distributed() ? 0 : options_.bytes_per_second));
+  throttle_.set_rate(settings.heal_bytes_per_second.value_or(0));
   progress_.limit_bytes_per_second = throttle_.rate();
   up_ = co_await nodes_.up(call_deadline());
   PoolCapacities capacities = nodes_.capacities();
@@ -226,12 +223,11 @@ Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
   RingRecord ring;
   ring.pool = pool;
   if (const RingRecord* current = cluster_.ring_of(pool)) ring = *current;
-  if (cluster_.feature_level >= feature::kNodeMaintenance && !ring.slots.empty()) {
+  if (!ring.slots.empty()) {
     PREDA_CO_CHECK(planner.set_ring(ring));
   }
   const std::set<NodeId> out = planner.out;
-  const Result<void> updated =
-      co_await outages.update(std::move(ring), cluster_.feature_level, std::move(settings));
+  const Result<void> updated = co_await outages.update(std::move(ring), std::move(settings));
   if (out != planner.out) have_nodes_changed_ = true;
   co_return updated;
 }
@@ -279,8 +275,7 @@ std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
     if (!up_.contains(node) || (node == avoided && up_.size() > 1)) return;
     const auto found = busy_.find(node);
     const std::size_t busy = found == busy_.end() ? 0 : found->second;
-    const std::size_t slots =
-        is_distributed() ? budget_.rebuilds_max(node, options_.at_once) : options_.at_once;
+    const std::size_t slots = budget_.rebuilds_max(node, options_.at_once);
     if (busy >= slots || busy >= best_busy) return;
     best = node;
     best_busy = busy;
@@ -298,7 +293,6 @@ std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
 std::vector<NodeId> Healer::destinations_of(const PendingChunk& chunk,
                                             const RepairOrder& order) const {
   std::vector<NodeId> nodes;
-  if (!is_distributed()) return nodes;
   for (const DriveUse& use : planners_.of(chunk.item).uses_of(chunk.item, order)) {
     if (use.written_bytes > 0) nodes.push_back(use.node);
   }
@@ -317,10 +311,6 @@ bool Healer::is_any_saturated(const std::vector<NodeId>& destinations, Pool pool
 Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
   co_await throttle_.pass(chunk.item.layout.size_bytes);
   order->bytes_per_second = throttle_.rate();
-  if (!is_distributed()) {
-    order->bytes_per_second /= std::max<std::size_t>(1, up_.size() * options_.at_once);
-    co_return;
-  }
   const std::vector<DriveUse> uses = planners_.of(chunk.item).uses_of(chunk.item, *order);
   while (!is_stopping()) {
     const Duration wait = budget_.try_charge(uses, chunk.redundancy <= 0);
@@ -379,8 +369,7 @@ Task<bool> Healer::dispatch(PendingChunk chunk, Round* round) {
 
 // The first destination repairs a batch. A chunk that failed there gets another worker.
 bool Healer::is_batchable(const PendingChunk& chunk, const Destinations& to) const {
-  return cluster_.feature_level >= feature::kBatchedRepair &&
-         progress_.chunks_done + progress_.chunks_left >= kBatchingFromChunks &&
+  return progress_.chunks_done + progress_.chunks_left >= kBatchingFromChunks &&
          chunk.redundancy >= 0 && rebuilt_shard_bytes(chunk) <= kBatchShardMaxBytes &&
          !to.first.empty() && up_.contains(to.first.front()) &&
          backlog_.failed_worker(chunk.item.layout) != to.first.front();

@@ -103,7 +103,6 @@ class Healer final : public PeriodicTask {
   Task<void> pace(const PendingChunk& chunk, RepairOrder* order);
   std::vector<NodeId> destinations_of(const PendingChunk& chunk, const RepairOrder& order) const;
   bool is_any_saturated(const std::vector<NodeId>& destinations, Pool pool) const;
-  bool is_distributed() const { return cluster_.feature_level >= feature::kDistributedRepair; }
   Task<bool> is_round_over(Instant began);
   std::optional<NodeId> free_worker(const ChunkLayout& layout) const;
   Task<Result<void>> run_once() override;
@@ -114,7 +113,6 @@ class Healer final : public PeriodicTask {
   meta::MetaService& meta_;
   HealNodes& nodes_;
   std::function<bool()> is_active_;
-  jobs::Throttle::Load load_;
   jobs::Throttle throttle_;
   DriveBudget budget_;
   Signal worker_freed_;

@@ -51,7 +51,6 @@ class HealerTest : public testing::StoredChunksTest {
   }
   HealOptions heal_options() {
     HealOptions options;
-    options.bytes_per_second = 0;
     options.page_items = 3;
     options.list_max = 5;
     options.at_once = 1;

@@ -14,7 +14,6 @@ constexpr Duration kPlacementWorkPerRound = 250ms;
 }  // namespace
 
 Task<Result<void>> Misplacements::update(meta::ClusterState cluster) {
-  if (cluster.feature_level < feature::kPlacementCheck) co_return Result<void>{};
   if (!cluster.is_placement_checked) {
     PREDA_CO_CHECK(co_await check_layouts());
   }

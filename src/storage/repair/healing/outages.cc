@@ -54,8 +54,7 @@ void Outages::clear() {
   working_drives_.clear();
 }
 
-Task<Result<void>> Outages::update(RingRecord ring, FeatureLevel level, RepairSettings settings) {
-  if (level < feature::kNodeMaintenance) co_return Result<void>{};
+Task<Result<void>> Outages::update(RingRecord ring, RepairSettings settings) {
   const Instant deadline = clock_.now() + options_.call_timeout;
   const OutageList stored = settings.pool_outages[ring.pool];
   OutageList list = observe(ring, stored);
@@ -66,7 +65,7 @@ Task<Result<void>> Outages::update(RingRecord ring, FeatureLevel level, RepairSe
     if (schemes.empty()) list.nodes.clear();  // there are no shards
     decide({settings, ring, schemes, planner_}, list);
   }
-  if (needs_rebalance(level, stored)) {
+  if (needs_rebalance(stored)) {
     PREDA_CO_CHECK(co_await start_rebalance(deadline));
   }
   if (!must_store(stored, list)) co_return Result<void>{};
@@ -83,13 +82,11 @@ Task<Result<void>> Outages::update(RingRecord ring, FeatureLevel level, RepairSe
 }
 
 // A node that was rebuilt elsewhere is refilled when it returns, and again when its sweep has freed
-// the space of the replaced shards. Below feature::kPlacementCheck, and on a ring by drive, only a
-// rebalance moves substitutes back to their failure domain, after a node or a drive has returned.
-bool Outages::needs_rebalance(FeatureLevel level, const OutageList& stored) {
+// the space of the replaced shards. On a ring by drive, only a rebalance moves substitutes back to
+// their failure domain, after a node or a drive has returned.
+bool Outages::needs_rebalance(const OutageList& stored) {
   const ring::Ring& ring = planner_.ring();
-  const bool has_unchecked_zones =
-      ring.is_by_drive() ? ring.node_count() > 1
-                         : level < feature::kPlacementCheck && ring.has_shared_zones();
+  const bool has_unchecked_zones = ring.is_by_drive() && ring.node_count() > 1;
   const auto swept_bytes = [this](NodeId node) {
     const auto capacity = planner_.capacities.find(node);
     return capacity == planner_.capacities.end() ? 0 : capacity->second.swept_bytes;
@@ -103,7 +100,7 @@ bool Outages::needs_rebalance(FeatureLevel level, const OutageList& stored) {
   for (const auto& [node, capacity] : planner_.capacities) {
     const std::uint32_t before = std::exchange(working_drives_[node], capacity.drives);
     const bool has_new_drive = before > 0 && capacity.drives > before;
-    is_needed = is_needed || (has_new_drive && ring.is_by_drive() && has_unchecked_zones);
+    is_needed = is_needed || (has_new_drive && has_unchecked_zones);
   }
   const auto has_swept = [&](const auto& each) { return swept_bytes(each.first) > each.second; };
   return std::erase_if(awaiting_sweep_, has_swept) > 0 || is_needed;

@@ -42,7 +42,7 @@ class Outages {
       : clock_(clock), options_(options), meta_(meta), planner_(planner), evacuation_(evacuation) {}
 
   // `ring` has no slots if its pool was removed.
-  Task<Result<void>> update(RingRecord ring, FeatureLevel level, RepairSettings settings);
+  Task<Result<void>> update(RingRecord ring, RepairSettings settings);
   // When this node stops leading.
   void clear();
 
@@ -54,7 +54,7 @@ class Outages {
 
   OutageList observe(const RingRecord& ring, const OutageList& stored);
   void decide(const OutageFacts& facts, OutageList& list);
-  bool needs_rebalance(FeatureLevel level, const OutageList& stored);
+  bool needs_rebalance(const OutageList& stored);
   Task<Result<void>> start_rebalance(Instant deadline);
   bool must_store(const OutageList& stored, const OutageList& list) const;
 

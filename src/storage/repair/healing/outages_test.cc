@@ -108,7 +108,7 @@ TEST_F(OutageTest, a_return_restarts_the_delay_and_a_new_leader_does_not) {
   stop(2);
   heal_after(50min);
   EXPECT_EQ(state_of(2), OutageState::waiting);
-  Healer next_leader{cluster_.env(), testing::unlimited().heal, meta(), nodes_, {}, {}};
+  Healer next_leader{cluster_.env(), HealOptions{}, meta(), nodes_, {}, {}};
   EXPECT_EQ(run(next_leader.heal_once()).value(), 0U);
   cluster_.advance(10min);
   EXPECT_GT(run(next_leader.heal_once()).value(), 0U);

@@ -26,9 +26,9 @@ void subtract(std::uint64_t& count, std::uint64_t amount) { count -= std::min(co
 
 }  // namespace
 
-Task<Result<void>> RepairBacklog::update(std::uint64_t queue_length, FeatureLevel level) {
+Task<Result<void>> RepairBacklog::update(std::uint64_t queue_length) {
   if (lost_.start_periodic_retry()) is_invalid_ = true;
-  if (options_.feed == nullptr || level < feature::kDistributedRepair) co_return co_await survey();
+  if (options_.feed == nullptr) co_return co_await survey();
   // Taken before a survey, which then sees at least these entries.
   meta::RepairFeed::Batch batch = options_.feed->take();
   if (!batch.is_complete) has_missed_work_ = true;

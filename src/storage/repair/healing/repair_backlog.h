@@ -46,7 +46,7 @@ class RepairBacklog {
         lost_(clock, options, progress, loss_log_) {}
 
   // Collects the work for a round. No chunk may be in flight.
-  Task<Result<void>> update(std::uint64_t queue_length, FeatureLevel level);
+  Task<Result<void>> update(std::uint64_t queue_length);
   // After a change of the planners: the next update is a survey, and retries the failed chunks.
   void invalidate();
   // The same, including the lost chunks.

@@ -32,7 +32,7 @@ class BacklogTest : public testing::StoredChunksTest {
   }
   void update() {
     const meta::ClusterState state = run(meta().cluster_state(soon())).value();
-    ASSERT_TRUE(run(backlog_.update(state.repair_pending, state.feature_level)));
+    ASSERT_TRUE(run(backlog_.update(state.repair_pending)));
   }
   void repair(PendingChunk chunk) {
     const auto answer = run(repairer_.repair(planner_.order_for(chunk.item)));

@@ -12,8 +12,7 @@ class BatchedRepair : public testing::StoredChunksTest {
  protected:
   static constexpr std::size_t kBatched = 100;
 
-  explicit BatchedRepair(FeatureLevel level = kBuildFeatureLevel)
-      : StoredChunksTest{3, {1, 2}, 500, 3, level} {
+  BatchedRepair() : StoredChunksTest{3, {1, 2}, 500} {
     cluster_.node(2).faults.is_down = true;
     for (std::size_t i = 0; i < kBatched; ++i) layouts_.push_back(put("k" + std::to_string(i), i));
     cluster_.heal();
@@ -116,16 +115,6 @@ TEST_F(BatchedRepair, a_new_leader_continues_the_progress) {
   EXPECT_EQ(successor.progress().chunks_done, kBatched);
   EXPECT_EQ(run(successor.heal_once()).value(), 0U);
   EXPECT_EQ(run(meta().get_setting("pass/heal", soon())).value(), std::string{});
-}
-
-class RepairBeforeBatches : public BatchedRepair {
- protected:
-  RepairBeforeBatches() : BatchedRepair{FeatureLevel::twenty_second} {}
-};
-
-TEST_F(RepairBeforeBatches, sends_only_what_older_nodes_know) {
-  EXPECT_EQ(heal(), kBatched);
-  EXPECT_EQ(repairer_.status().command_count, kBatched);
 }
 
 }  // namespace

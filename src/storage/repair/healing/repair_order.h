@@ -25,9 +25,9 @@ struct RepairOrder {
   ChunkIndex chunk_index;
   // Of the roles that are missing those whose nodes answer, a bit each: these can be built now.
   std::uint32_t buildable_roles = 0;
-  std::uint64_t bytes_per_second = 0;     // of the chunk; 0: without a limit
-  bool is_damaged = false;                // all of it is to be looked at, whoever is away
-  std::vector<Relocation> relocations{};  // from feature::kNodeMaintenance on
+  std::uint64_t bytes_per_second = 0;  // of the chunk; 0: without a limit
+  bool is_damaged = false;             // all of it is to be looked at, whoever is away
+  std::vector<Relocation> relocations{};
   bool has_work() const { return buildable_roles != 0 || is_damaged || !relocations.empty(); }
   friend bool operator==(const RepairOrder&, const RepairOrder&) = default;
 };
@@ -45,7 +45,7 @@ struct RepairAnswer {
   friend bool operator==(const RepairAnswer&, const RepairAnswer&) = default;
 };
 
-// Small chunks that one node repairs together (repair_group.h). From feature::kBatchedRepair on.
+// Small chunks that one node repairs together (repair_group.h).
 inline constexpr std::size_t kBatchChunksMax = 1024;
 struct RepairBatch {
   std::uint8_t reads_at_once = 1;
@@ -53,7 +53,7 @@ struct RepairBatch {
 };
 using BatchAnswers = std::vector<std::optional<RepairAnswer>>;  // by order; none: it failed
 
-// One chunk that a node is to move for a rebalance. From feature::kDistributedRepair on.
+// One chunk that a node is to move for a rebalance.
 struct MoveOrder {
   ObjectId object_id;
   ChunkIndex chunk_index;

@@ -29,9 +29,7 @@ Repairer::Repairer(Environment env, RepairOptions options, meta::MetaService& me
       shards_(shards),
       is_active_(std::move(is_active)),
       loads_(std::move(loads)),
-      chunk_repair_(
-          env, options.chunk, meta, chunks, shards,
-          [this](const ShardKey& key) { report_damage(key); }, loads_.node),
+      chunk_repair_(env, options.chunk, meta, chunks, shards),
       mover_(env, MoveOptions{}, meta, chunks, shards,
              [this](const ShardKey& key) { report_damage(key); }),
       healer_(env, options.heal, meta, nodes, is_active_, loads_.cluster),

@@ -103,8 +103,8 @@ class RepairTest : public ::testing::Test {
                                 if (made_ != nullptr) made_->report_damage(key);
                               }};
   testing::TestHealNodes nodes_{cluster_};
-  Repairer repairer_{cluster_.env(), testing::unlimited(), meta_.service(), chunks_, cluster_,
-                     nodes_,         [] { return true; }};
+  Repairer repairer_{cluster_.env(), RepairOptions{}, meta_.service(),    chunks_,
+                     cluster_,       nodes_,          [] { return true; }};
 };
 
 constexpr std::size_t kSize = 700'000;
@@ -290,7 +290,7 @@ TEST_F(RepairTest, collecting_garbage_takes_a_quarter_of_the_time_while_clients_
     EXPECT_TRUE(run(meta().delete_objects("b", std::move(keys), {}, soon())));
     cluster_.run(meta_.advance(3));
     cluster_.node(2).faults.delay = 200ms;
-    RepairOptions options = testing::unlimited();
+    RepairOptions options;
     options.garbage_pending_max = pending_max;
     Repairer::Loads loads;
     loads.cluster = [clients] { return jobs::ClientLoad{clients, 0}; };
@@ -359,8 +359,8 @@ TEST_F(RepairTest, a_damaged_shard_that_a_read_met_is_repaired_without_anyone_as
 
 // An old leader's repair and a new one's.
 TEST_F(RepairTest, two_repairs_of_one_chunk_end_with_what_the_layout_names) {
-  Repairer other{cluster_.env(), testing::unlimited(), meta_.service(), chunks_, cluster_,
-                 nodes_,         [] { return true; }};
+  Repairer other{cluster_.env(), RepairOptions{}, meta_.service(),    chunks_,
+                 cluster_,       nodes_,          [] { return true; }};
   cluster_.node(2).faults.is_down = true;
   const ChunkLayout layout = put("key", kSize, 12);
   cluster_.heal();
@@ -404,7 +404,6 @@ TEST_F(RepairTest, whichever_of_two_repairs_wins_its_layout_names_what_the_store
     request.incarnation = Incarnation{9};
     request.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
     request.targets = {{ShardRole{missing}, NodeId{2}}};
-    request.nameable_since = WriteEpoch{0};
     const ChunkLayout first = run(chunks_.rebuild(request, soon())).value();
     const ChunkLayout second = run(chunks_.rebuild(request, soon())).value();
     meta::SwapLayout swap;
@@ -429,7 +428,6 @@ TEST_F(RepairTest, a_damaged_shard_that_a_dead_repair_left_is_replaced) {
   request.incarnation = Incarnation{9};
   request.write_epoch = run(meta().cluster_state(soon())).value().write_epoch;
   request.targets = {{ShardRole{missing}, NodeId{2}}};
-  request.nameable_since = WriteEpoch{0};
   ASSERT_TRUE(run(chunks_.rebuild(std::move(request), soon())));
   damage(NodeId{2}, {layout.object_id, layout.chunk_index, ShardRole{missing}});
   EXPECT_EQ(repair(), 0U);

@@ -57,13 +57,7 @@ Task<Result<void>> ChunkMover::move_chunk(Context* context, ChunkLayout layout,
     swap.layout = in_epoch(std::move(placed.layout), context->ring_epoch, wanted);
     swap.reports_seen = placed.reports_seen;
   }
-  const auto swapped = co_await meta_.swap_layout(std::move(swap), call_deadline());
-  // A repair of the same generation may have been faster, and its shard replaced by ours where both
-  // wrote to one node; then all of the chunk is looked at again.
-  if (!swapped && !context->nameable_since) {
-    for (const ShardMove& each : moves) on_damage_(key_of(layout, each.role));
-  }
-  co_return swapped;
+  co_return co_await meta_.swap_layout(std::move(swap), call_deadline());
 }
 
 // All shards that move, at their new nodes, under the next generation; what cannot be copied now is
@@ -98,12 +92,8 @@ Task<Result<ChunkMover::Placed>> ChunkMover::place_anew(Context* context, ChunkL
   if (request.targets.empty()) {
     placed.layout.generation = next(layout.generation);
   } else {
-    if (context->nameable_since) {
-      PREDA_CO_TRY(placed.reports_seen,
-                   co_await report_lost(layout, std::move(lost), call_deadline()));
-    } else {
-      for (const ShardKey& key : lost) on_damage_(key);
-    }
+    PREDA_CO_TRY(placed.reports_seen,
+                 co_await report_lost(layout, std::move(lost), call_deadline()));
     request.layout = std::move(placed.layout);  // with the copies, which can be read already
     PREDA_CO_TRY(placed.layout, co_await rebuild(context, std::move(request), deadline));
     oldest = std::min(oldest, placed.layout.write_epoch);
@@ -223,11 +213,7 @@ Task<Result<ChunkMover::Copied>> ChunkMover::copy_shard(Context* context, ChunkL
     context->bytes_done += bytes;
     PREDA_CO_CHECK(co_await step(context, bytes));
   }
-  if (!context->nameable_since) {
-    PREDA_CO_CHECK(co_await writer->commit(call_deadline()));
-    co_return Copied{{stamp.write_id, stamp.write_epoch}, writer->drives(), writer->receipt()};
-  }
-  const chunk::WrittenShard shard{move.to, key, stamp, count, *context->nameable_since};
+  const chunk::WrittenShard shard{move.to, key, stamp, count, context->nameable_since};
   auto stored = co_await chunk::commit_or_adopt(&shards_, writer.get(), shard, call_deadline());
   // Another layout may name the one that was damaged by now.
   if (!stored && stored.error().code == ErrorCode::Conflict) on_damage_(key);

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -39,8 +38,7 @@ class ChunkMover {
     RingEpoch ring_epoch;
     WriteEpoch write_epoch;
     std::set<NodeId> departed;
-    // From the second feature level on, see chunk::RebuildRequest.
-    std::optional<WriteEpoch> nameable_since;
+    WriteEpoch nameable_since;            // see chunk::RebuildRequest
     jobs::JobControl* control = nullptr;  // paces and cancels the move; may be null
     std::uint64_t bytes_done = 0;
   };

@@ -44,8 +44,8 @@ class ConversionJob {
   Instant examine_all_at_{};
 };
 
-// On the leader: starts a conversion as soon as enough nodes can store the intended scheme. Below
-// feature::kConversion, it starts a migration of each bucket that a gateway has named.
+// On the leader: starts a conversion as soon as enough nodes can store the intended scheme. It also
+// starts the migrations that gateways of releases before 0.6.0 have requested in the settings.
 class ConversionScheduler final : public PeriodicTask {
  public:
   // The references outlive this.

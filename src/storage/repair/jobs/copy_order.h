@@ -10,7 +10,6 @@
 namespace predastore::repair {
 
 // Requests that a node rewrites one chunk of `source` as `target`, which has the same chunk index.
-// From feature::kDistributedMigration on.
 struct CopyOrder {
   ObjectId source;
   chunk::ChunkTarget target;  // already placed

@@ -47,9 +47,6 @@ Task<Result<void>> CopyWorkers::refresh() {
   const Instant now = env_.clock.now();
   if (refreshed_at_ && now - *refreshed_at_ < kWorkersRefreshInterval) co_return Result<void>{};
   const Instant deadline = now + kWorkersCallTimeout;
-  PREDA_CO_TRY(const bool is_distributed,
-               co_await meta_.has_reached(feature::kDistributedMigration, deadline));
-  if (!is_distributed) co_return Result<void>{};
   PREDA_CO_TRY(const auto settings, co_await fetch_repair_settings(&meta_, deadline));
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, deadline));
   const std::set<NodeId> up = co_await nodes_.up(deadline);

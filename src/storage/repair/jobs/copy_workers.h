@@ -22,7 +22,7 @@ class CopyWorkers {
 
   // Reads the settings and the nodes that are up, at most once a second.
   Task<Result<void>> refresh();
-  // How many chunks the nodes copy concurrently. 0 below feature::kDistributedMigration.
+  // How many chunks the nodes copy concurrently.
   std::size_t slot_count() const;
 
   // Waits for a free worker and has it copy the chunk. Cancelled comes only from `control`. After

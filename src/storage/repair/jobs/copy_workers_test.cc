@@ -53,7 +53,7 @@ class MeteredNode final : public shard::ShardService {
 // Node 1 leads. Orders and responses pass through their encodings.
 class CopyWorkersTest : public JobTest, public HealNodes {
  protected:
-  explicit CopyWorkersTest(FeatureLevel level = kBuildFeatureLevel) : JobTest{level} {
+  CopyWorkersTest() {
     for (std::uint64_t id = 1; id <= 6; ++id) nodes_.try_emplace(NodeId{id}, cluster_);
   }
   ~CopyWorkersTest() override {
@@ -203,18 +203,6 @@ TEST_F(CopyWorkersTest, a_class_transition_runs_on_the_workers) {
   remove_garbage();
   expect_scheme("k", {3, 2});
   expect_bytes("k", bytes_of(kBytes, 1));
-}
-
-class LevelEightCopyWorkersTest : public CopyWorkersTest {
- protected:
-  LevelEightCopyWorkersTest() : CopyWorkersTest{FeatureLevel::eighth} {}
-};
-
-TEST_F(LevelEightCopyWorkersTest, the_leader_copies_all_bytes_and_sends_no_order) {
-  put_many(6, 1000);
-  ASSERT_TRUE(migrate_to({3, 2}));
-  EXPECT_GE(leader().read_bytes, 6000U);
-  EXPECT_TRUE(targets_.empty());
 }
 
 TEST(CopyMessages, keep_their_format_and_are_rejected_if_truncated) {

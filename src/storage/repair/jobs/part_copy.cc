@@ -43,7 +43,7 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
       const Instant deadline = env_.clock.now() + kDamageCheckTimeout;
       co_return co_await check_for_damage(&meta_, layout, copied.error(), deadline);
     }
-    PREDA_CO_CHECK(keep(*std::move(copied)));
+    keep(*std::move(copied));
   }
   co_return verified_layouts(part);
 }
@@ -54,14 +54,13 @@ Task<Result<std::vector<ChunkLayout>>> PartCopy::run_inline(ObjectPart part, Buf
   PREDA_CO_TRY(CopyOrder order, order_for(part.object_id, index));
   ChunkCopy copy{env_, chunks_, &control_, std::move(order)};
   PREDA_CO_TRY(CopiedChunk copied, co_await copy.run_inline(std::move(bytes)));
-  PREDA_CO_CHECK(keep(std::move(copied)));
+  keep(std::move(copied));
   co_return verified_layouts(part);
 }
 
 Task<Result<CopiedChunk>> PartCopy::copy_chunk(ChunkLayout source) {
   PREDA_CO_TRY(CopyOrder order, order_for(source.object_id, source.chunk_index));
-  if (options_.workers != nullptr &&
-      target_.context.feature_level >= feature::kDistributedMigration)
+  if (options_.workers != nullptr)
     co_return co_await options_.workers->copy(&control_, std::move(source), std::move(order));
   ChunkCopy copy{env_, chunks_, &control_, std::move(order)};
   co_return co_await copy.run(std::move(source));
@@ -108,13 +107,9 @@ Result<PartCopy::NodeBytes> PartCopy::check_free_space(const std::vector<ChunkLa
   return planned_bytes;
 }
 
-// A worker of an older release accepts the write quorum of clients.
-Result<void> PartCopy::keep(CopiedChunk copied) {
+void PartCopy::keep(CopiedChunk copied) {
   md5_ = copied.md5;
-  const std::vector<ShardPlace>& places = copied_.emplace_back(std::move(copied.layout)).places;
-  const auto missing = std::ranges::find(places, true, &ShardPlace::is_missing);
-  if (missing == places.end()) return {};
-  return chunk::node_obstacle(missing->node, make_error(ErrorCode::Unavailable));
+  copied_.push_back(std::move(copied.layout));
 }
 
 Result<std::vector<ChunkLayout>> PartCopy::verified_layouts(const ObjectPart& part) {

@@ -15,7 +15,7 @@ namespace predastore::repair {
 class CopyWorkers;
 
 struct PartCopyOptions {
-  // Rewrite the chunks from feature::kDistributedMigration on. Null: this node does.
+  // Rewrite the chunks. Null: this node does.
   CopyWorkers* workers = nullptr;
 };
 
@@ -60,7 +60,7 @@ class PartCopy {
   Result<CopyOrder> order_for(const ObjectId& source, ChunkIndex chunk_index);
   Task<Result<CopiedChunk>> copy_chunk(ChunkLayout source);
   Result<NodeBytes> check_free_space(const std::vector<ChunkLayout>& layouts);
-  Result<void> keep(CopiedChunk copied);
+  void keep(CopiedChunk copied);
   Result<std::vector<ChunkLayout>> verified_layouts(const ObjectPart& part);
 
   Environment env_;

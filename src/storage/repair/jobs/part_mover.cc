@@ -187,8 +187,7 @@ Task<Result<void>> PartMover::move_inline(ObjectPart part, Buffer bytes) {
 }
 
 PartTarget PartMover::new_target() {
-  return {command_.bucket, command_.key, context_,
-          chunk::new_object_id(env_, context_.feature_level, context_.bucket, command_.key)};
+  return {command_.bucket, command_.key, context_, chunk::new_object_id(env_, context_.bucket)};
 }
 
 Task<Result<void>> PartMover::add_move(meta::MoveParts::Move move, std::uint64_t size_bytes,

@@ -69,13 +69,12 @@ Task<Result<void>> Rebalancer::run(jobs::JobControl* control) {
       }
     }
   }
-  std::optional<meta::RingSettlement> seen;
+  meta::RingSettlement seen;
   const auto pass = [this, control, &seen] { return one_pass(control, &seen); };
   for (;;) {
     // The last pass has read every layout and found nothing to move.
     PREDA_CO_CHECK(co_await control->repeat(options_.passes, pass));
-    if (!seen) co_return Result<void>{};
-    const auto settled = co_await meta::settle_ring(&meta_, *seen, call_deadline());
+    const auto settled = co_await meta::settle_ring(&meta_, seen, call_deadline());
     if (settled || settled.error().code != ErrorCode::Conflict) co_return settled;
     PREDA_CO_CHECK(co_await control->wait(kSlotPollInterval));
   }
@@ -83,23 +82,17 @@ Task<Result<void>> Rebalancer::run(jobs::JobControl* control) {
 
 // `seen` gets the state at the start of the pass.
 Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
-                                                 std::optional<meta::RingSettlement>* seen) {
+                                                 meta::RingSettlement* seen) {
   Pass pass;
   pass.control = control;
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(call_deadline()));
-  if (cluster.feature_level >= feature::kStrictRepair)
-    pass.context.nameable_since = cluster.oldest_accepted();
-  pass.is_distributed = cluster.feature_level >= feature::kDistributedRepair;
-  if (pass.is_distributed) {
-    PREDA_CO_TRY(*seen, co_await meta::fetch_ring_settlement(&meta_, call_deadline()));
-  }
+  pass.context.nameable_since = cluster.oldest_accepted();
+  PREDA_CO_TRY(*seen, co_await meta::fetch_ring_settlement(&meta_, call_deadline()));
   PREDA_CO_CHECK(co_await refresh(&pass));
   pass.changed = 0;
-  if (pass.is_distributed) {
-    (*seen)->ring_epoch = pass.last_epoch;
-    (*seen)->empty_nodes = pass.closed;
-    jobs::begin_pass(control->progress(), conditions_of(pass, (*seen)->change_count));
-  }
+  seen->ring_epoch = pass.last_epoch;
+  seen->empty_nodes = pass.closed;
+  jobs::begin_pass(control->progress(), conditions_of(pass, seen->change_count));
   TaskGroup tasks{env_.executor, env_.clock};
   const Result<void> scanned = co_await scan(&pass, &tasks);
   (void)co_await tasks.join();
@@ -171,7 +164,6 @@ Task<Result<void>> Rebalancer::refresh(Pass* pass) {
     ++pass->changed;  // what was passed may have to move now: another pass
   }
   pass->control->progress().items_total = topology.layout_count;
-  if (!pass->is_distributed) co_return Result<void>{};
   PREDA_CO_TRY(RepairSettings settings, co_await fetch_repair_settings(&meta_, call_deadline()));
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, call_deadline()));
   pass->has_rate_limit = rate.value_or(0) > 0;
@@ -241,19 +233,16 @@ std::optional<Rebalancer::Plan> Rebalancer::plan(ChunkLayout layout, const Pass&
   });
   // Under the current ring, a place that is not the ring's is a substitute.
   const bool is_current = layout.ring_epoch == pool.ring.epoch() && !is_on_closed;
-  if (is_current && !pass.is_distributed) return std::nullopt;
   Plan plan;
   plan.wanted = wanted_nodes(layout, pool.ring, pool.detour);
   if (!plan.wanted.empty()) plan.moves = moves_to(layout, plan.wanted);
-  if (pass.is_distributed) {
-    const bool stays =
-        !plan.wanted.empty() && !is_on_closed &&
-        std::ranges::all_of(plan.moves, [](const ShardMove& move) { return move.from == move.to; });
-    if (stays && layout.ring_epoch.value() + kRingEpochsKeptMax > pool.ring.epoch().value())
-      return std::nullopt;
-    if (is_current && !can_return_home(plan.moves, pool)) return std::nullopt;
-    plan.is_optional = is_current;
-  }
+  const bool stays =
+      !plan.wanted.empty() && !is_on_closed &&
+      std::ranges::all_of(plan.moves, [](const ShardMove& move) { return move.from == move.to; });
+  if (stays && layout.ring_epoch.value() + kRingEpochsKeptMax > pool.ring.epoch().value())
+    return std::nullopt;
+  if (is_current && !can_return_home(plan.moves, pool)) return std::nullopt;
+  plan.is_optional = is_current;
   plan.layout = std::move(layout);
   plan.ring_epoch = pool.ring.epoch();
   assign(plan, pass);
@@ -272,8 +261,7 @@ bool Rebalancer::can_return_home(const std::vector<ShardMove>& moves, const Pool
 void Rebalancer::assign(Plan& plan, const Pass& pass) {
   const auto bytes = static_cast<double>(shard_bytes_of(plan.layout));
   for (const ShardMove& move : plan.moves) {
-    if (!pass.is_distributed || move.is_missing || pass.context.departed.contains(move.from))
-      continue;
+    if (move.is_missing || pass.context.departed.contains(move.from)) continue;
     if (!plan.worker) plan.worker = move.to;
     plan.uses.push_back({move.from, bytes, 0, plan.layout.pool});
     plan.uses.push_back({move.to, 0, bytes, plan.layout.pool});

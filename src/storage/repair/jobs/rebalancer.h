@@ -18,8 +18,7 @@ namespace predastore::repair {
 
 struct RebalanceOptions {
   std::uint32_t page_layouts = 256;  // looked at in one step of the cursor
-  // Chunks that are moved at the same time: in all, or from feature::kDistributedRepair on from and
-  // to each node, and more if it has many drives.
+  // Chunks that are moved at the same time from and to each node; more if it has many drives.
   std::size_t at_once = 8;
   Duration call_timeout = 10s;
   Duration order_timeout = 650s;  // longer than MoveOptions allow a node
@@ -31,9 +30,8 @@ struct RebalanceOptions {
 // nodes came or went, and off nodes that are draining or have departed. Passes are made until one
 // finds nothing to move.
 //
-// From feature::kDistributedRepair on, the leader only plans: the destination of a shard runs the
-// ChunkMover. A layout whose shards stay keeps its old epoch, and the last pass is recorded as the
-// meta::RingSettlement. Below that level the leader moves all bytes and rewrites every layout.
+// The leader only plans: the destination of a shard runs the ChunkMover. A layout whose shards stay
+// keeps its old epoch, and the last pass is recorded as the meta::RingSettlement.
 //
 // Shards do not move to a node that is down and rebuilt elsewhere. Its return starts a rebalance.
 // Moves to a full node wait for a later pass, so shards leave that node first.
@@ -60,7 +58,6 @@ class Rebalancer {
     std::map<Pool, PoolView> pools;
     std::set<NodeId> closed;  // draining or departed
     ChunkMover::Context context;
-    bool is_distributed = false;
     bool has_rate_limit = false;
     std::map<ObjectId, Error> damaged_ids;
     std::multiset<std::pair<NodeId, Pool>> busy;  // Plan::nodes of the moves in flight
@@ -76,8 +73,7 @@ class Rebalancer {
     bool is_optional = false;      // a failure does not count
   };
 
-  Task<Result<jobs::JobPass>> one_pass(jobs::JobControl* control,
-                                       std::optional<meta::RingSettlement>* seen);
+  Task<Result<jobs::JobPass>> one_pass(jobs::JobControl* control, meta::RingSettlement* seen);
   static std::string conditions_of(const Pass& pass, std::uint64_t change_count);
   Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
   Task<Result<void>> refresh(Pass* pass);

@@ -18,8 +18,7 @@ constexpr std::size_t kSize = 300'000;
 // Six nodes, of which the ring begins with three.
 class RebalanceTest : public testing::StoredChunksTest {
  protected:
-  explicit RebalanceTest(FeatureLevel level = kBuildFeatureLevel)
-      : StoredChunksTest{6, {2, 1}, kSize, 3, level} {
+  RebalanceTest() : StoredChunksTest{6, {2, 1}, kSize} {
     for (std::uint64_t id = 4; id <= 6; ++id) {
       NodeRecord node;
       node.node = NodeId{id};
@@ -428,21 +427,6 @@ TEST_F(RebalanceTest, a_node_that_was_rebuilt_elsewhere_gets_no_shards_until_it_
   ASSERT_TRUE(rebalance());
   expect_placed(20);
   expect_all(20);
-}
-
-class LevelSevenRebalanceTest : public RebalanceTest {
- protected:
-  LevelSevenRebalanceTest() : RebalanceTest{FeatureLevel::seventh} {}
-};
-
-TEST_F(LevelSevenRebalanceTest, the_leader_moves_the_shards_and_rewrites_every_layout) {
-  put_all(12);
-  apply(with(4));
-  ASSERT_TRUE(rebalance());
-  expect_placed(12);
-  expect_all(12);
-  EXPECT_EQ(topology().layouts_by_epoch.at(topology().ring.epoch), 12U);
-  EXPECT_TRUE(nodes_.moves_of.empty());
 }
 
 TEST_F(RebalanceTest, a_damaged_copy_is_not_spread) {

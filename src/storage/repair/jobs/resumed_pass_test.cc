@@ -15,8 +15,7 @@ class ResumedPass : public testing::StoredChunksTest {
  protected:
   static constexpr std::uint64_t kItems = 16;
 
-  explicit ResumedPass(FeatureLevel level = kBuildFeatureLevel)
-      : StoredChunksTest{4, {2, 1}, 100, 4, level} {
+  ResumedPass() : StoredChunksTest{4, {2, 1}, 100, 4} {
     for (std::uint64_t i = 0; i < kItems; ++i) put("k" + std::to_string(i), i);
   }
 
@@ -124,17 +123,6 @@ TEST_F(ResumedPass, a_migration_continues_its_count) {
   ASSERT_TRUE(run(meta().put_setting("pass/migrate/", counted.encode(), soon())));
   ASSERT_TRUE(lead({}, 1000));
   EXPECT_EQ(control_->progress().items_total, 502U);
-}
-
-class ResumedPassAmongOlderNodes : public ResumedPass {
- protected:
-  ResumedPassAmongOlderNodes() : ResumedPass{FeatureLevel::twenty_second} {}
-};
-
-TEST_F(ResumedPassAmongOlderNodes, no_unknown_field_is_stored) {
-  interrupt(JobKind::rebalance);
-  EXPECT_EQ(job().progress.clean_under, "");
-  EXPECT_TRUE(is_pass_repeated());
 }
 
 }  // namespace

@@ -293,8 +293,7 @@ Task<Result<bool>> Adopter::look_at_one(shard::ShardInfo info, AdoptResult* resu
   place = {options_.self, info.stamp.write_id, false, true};
   meta::SwapLayout swap;
   swap.layout = *std::move(layout);
-  if (cluster.feature_level >= feature::kDriveReuse &&
-      !chunk::others_on(swap.layout, options_.self, info.key.role).empty())
+  if (!chunk::others_on(swap.layout, options_.self, info.key.role).empty())
     swap.layout = co_await with_own_drives(swap.layout, deadline);
   swap.layout.generation = next(swap.layout.generation);
   swap.write_epoch = cluster.write_epoch;

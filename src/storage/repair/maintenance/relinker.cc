@@ -380,15 +380,8 @@ Task<Result<void>> Relinker::commit(meta::MoveParts command) {
                co_await meta_.write_context(command.bucket, call_deadline()));
   command.incarnation = context.bucket.incarnation;
   command.write_epoch = context.write_epoch;
-  command.is_relink = context.feature_level >= feature::kCompleteMoves;
+  command.is_relink = true;
   const std::vector<ChunkLayout> stored = command.layouts;
-  const auto lacks_quorum = [](const ChunkLayout& layout) {
-    return present_shards(layout) < chunk::write_quorum(layout.rs);
-  };
-  if (!command.is_relink && std::ranges::any_of(stored, lacks_quorum))
-    co_return make_error(ErrorCode::Unavailable,
-                         "relinking an object without a spare shard requires feature level 12. "
-                         "Run `predastore cluster set --upgrade now`");
   for (ChunkLayout& layout : command.layouts) {
     layout.generation = Generation{1};
     layout.write_epoch = context.write_epoch;

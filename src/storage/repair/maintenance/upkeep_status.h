@@ -29,7 +29,7 @@ struct UpkeepStatus {
   SweepStatus sweep;
   ReconcileStatus reconcile;
   std::uint64_t drives_rolled_back = 0;  // and not reconciled yet
-  // The node does not know yet which shards it lacked at its start. Older nodes do not report it.
+  // The node does not know yet which shards it lacked at its start.
   std::optional<bool> is_verifying{};
 };
 

@@ -155,8 +155,8 @@ class UpkeepTest : public ::testing::Test {
   meta::TestMeta meta_{cluster_.env(), short_epochs()};
   chunk::ChunkService chunks_{cluster_.env(), cluster_, chunk::ChunkOptions{}};
   testing::TestHealNodes nodes_{cluster_};
-  Repairer repairer_{cluster_.env(), testing::unlimited(), meta_.service(), chunks_, cluster_,
-                     nodes_,         [] { return true; }};
+  Repairer repairer_{cluster_.env(), RepairOptions{}, meta_.service(),    chunks_,
+                     cluster_,       nodes_,          [] { return true; }};
 };
 
 TEST_F(UpkeepTest, orphans_go_when_no_commit_can_name_them_any_more_and_not_before) {

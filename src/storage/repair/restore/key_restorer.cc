@@ -97,11 +97,9 @@ Task<Result<std::uint32_t>> KeyRestorer::open_upload(const ObjectRecord* source)
   upload.incarnation = spec_.incarnation;
   upload.headers = source->headers;
   upload.encryption = source->encryption;
-  PREDA_CO_TRY(const bool has_encryption,
-               co_await meta_.has_reached(feature::kEncryption, call_deadline()));
   meta::pb::CreateUpload create;
   *create.mutable_upload() = meta::to_message(upload);
-  create.set_stages_restore(has_encryption);
+  create.set_stages_restore(true);
   const auto created = co_await meta_.submit(std::move(create), call_deadline());
   std::uint32_t last_staged = 0;
   if (created) co_return last_staged;
@@ -123,8 +121,7 @@ Task<Result<KeyRestorer::CopiedPart>> KeyRestorer::copy_part(const meta::ObjectA
                co_await meta_.write_context(spec_.bucket, call_deadline()));
   context = meta::in_storage_class(std::move(context), storage_class_of(source->record.headers));
   CopiedPart copied{part, {}, {}, context.write_epoch};
-  copied.part.object_id =
-      chunk::new_object_id(env_, context.feature_level, context.bucket, change_.key);
+  copied.part.object_id = chunk::new_object_id(env_, context.bucket);
   if (part.is_inline() && part.stored_size_bytes() <= context.inline_max_bytes) {
     copied.inline_bytes = source->inline_bytes;
     PREDA_CO_CHECK(co_await control_.step(part.size_bytes));

@@ -78,28 +78,23 @@ TEST_F(ShapeLooksTest, a_part_of_the_chunks_tells_for_all_what_moves) {
   EXPECT_EQ(count(600'000).bytes, count(60'000).bytes * 10);
 }
 
-TEST_F(ShapeLooksTest, below_the_third_level_the_same_change_is_made_in_steps) {
-  for (const FeatureLevel level : {FeatureLevel::second, FeatureLevel::third}) {
-    meta::TestMetaOptions options;
-    options.feature_level = level;
-    start(options);
-    put_node(4);
-    const JobRecord paused = run(service().start_job(JobKind::rebalance, "", soon())).value();
-    ASSERT_TRUE(run(service().set_job_state(paused.id, JobState::paused, soon())));
-    ASSERT_TRUE(run(service().put_setting(meta::kStagedRing, "json", soon())));
-    meta::ShapeChange change;
-    change.from = topology().ring.epoch;
-    change.ring = with_replaced(topology().ring, NodeId{3}, NodeId{4}).value();
-    change.nodes.push_back({NodeId{3}, meta::NodeState::active, meta::NodeState::draining});
-    change.staged = "json";
-    const auto job = make(change);
-    ASSERT_TRUE(job) << job.error().to_string();
-    EXPECT_EQ(*job, paused.id);
-    EXPECT_EQ(run(service().jobs(soon()))->front().state, JobState::running);
-    EXPECT_TRUE(names(topology().ring, NodeId{4}));
-    EXPECT_EQ(topology().draining, (std::set<NodeId>{NodeId{3}}));
-    EXPECT_EQ(run(service().get_setting(meta::kStagedRing, soon())).value(), std::string{});
-  }
+TEST_F(ShapeLooksTest, a_change_stores_the_ring_and_the_node_states_and_resumes_the_rebalance) {
+  put_node(4);
+  const JobRecord paused = run(service().start_job(JobKind::rebalance, "", soon())).value();
+  ASSERT_TRUE(run(service().set_job_state(paused.id, JobState::paused, soon())));
+  ASSERT_TRUE(run(service().put_setting(meta::kStagedRing, "json", soon())));
+  meta::ShapeChange change;
+  change.from = topology().ring.epoch;
+  change.ring = with_replaced(topology().ring, NodeId{3}, NodeId{4}).value();
+  change.nodes.push_back({NodeId{3}, meta::NodeState::active, meta::NodeState::draining});
+  change.staged = "json";
+  const auto job = make(change);
+  ASSERT_TRUE(job) << job.error().to_string();
+  EXPECT_EQ(*job, paused.id);
+  EXPECT_EQ(run(service().jobs(soon()))->front().state, JobState::running);
+  EXPECT_TRUE(names(topology().ring, NodeId{4}));
+  EXPECT_EQ(topology().draining, (std::set<NodeId>{NodeId{3}}));
+  EXPECT_EQ(run(service().get_setting(meta::kStagedRing, soon())).value(), std::string{});
 }
 
 }  // namespace

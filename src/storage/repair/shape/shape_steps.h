@@ -5,10 +5,7 @@
 
 namespace predastore::repair {
 
-// Makes a planned change of shape and answers with the job that moves what it moves. One command
-// from the third feature level on. Below it one step after the other, with the job first, so that a
-// failure between two steps leaves work for it rather than a change without it; all of it can be
-// repeated.
+// Makes a planned change of shape in one command, and returns the job that moves the shards.
 Task<Result<JobId>> make_change(Clock& clock, meta::MetaService& meta, meta::ShapeChange change);
 
 }  // namespace predastore::repair

@@ -19,8 +19,7 @@ inline constexpr std::size_t kChunkBytes = 1u << 20;
 // Six nodes with real shard stores, real metadata commands, and jobs over them.
 class JobTest : public ::testing::Test {
  protected:
-  explicit JobTest(FeatureLevel level = kBuildFeatureLevel)
-      : meta_{cluster_.env(), six_nodes(level)} {
+  JobTest() : meta_{cluster_.env(), six_nodes()} {
     cluster_.run(meta_.open());
     BucketRecord bucket;
     bucket.name = "b";
@@ -197,10 +196,9 @@ class JobTest : public ::testing::Test {
     return std::chrono::floor<std::chrono::milliseconds>(cluster_.clock().now() - Instant{})
         .count();
   }
-  meta::TestMetaOptions six_nodes(FeatureLevel level) {
+  meta::TestMetaOptions six_nodes() {
     meta::TestMetaOptions options;
     options.node_count = 6;
-    options.feature_level = level;
     options.stamp_time = [this] { return WallTime{std::chrono::milliseconds{time_ms()}}; };
     return options;
   }

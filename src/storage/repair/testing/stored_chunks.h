@@ -17,10 +17,8 @@ class StoredChunksTest : public ::testing::Test {
  protected:
   // The ring begins with the first `ring_nodes`.
   StoredChunksTest(std::uint32_t nodes, RsConfig rs, std::size_t size_bytes,
-                   std::size_t ring_nodes = 3, FeatureLevel level = kBuildFeatureLevel)
-      : size_bytes_(size_bytes),
-        cluster_{nodes},
-        meta_{cluster_.env(), options_of(ring_nodes, level)} {
+                   std::size_t ring_nodes = 3)
+      : size_bytes_(size_bytes), cluster_{nodes}, meta_{cluster_.env(), options_of(ring_nodes)} {
     nodes_.repairer = &repairer_;
     run(meta_.open());
     BucketRecord bucket;
@@ -67,9 +65,8 @@ class StoredChunksTest : public ::testing::Test {
     return *layout;
   }
 
-  static meta::TestMetaOptions options_of(std::size_t ring_nodes, FeatureLevel level) {
+  static meta::TestMetaOptions options_of(std::size_t ring_nodes) {
     meta::TestMetaOptions options;
-    options.feature_level = level;
     options.node_count = ring_nodes;
     return options;
   }
@@ -79,8 +76,8 @@ class StoredChunksTest : public ::testing::Test {
   meta::TestMeta meta_;
   chunk::ChunkService chunks_{cluster_.env(), cluster_, chunk::ChunkOptions{}, {}};
   TestHealNodes nodes_{cluster_};
-  Repairer repairer_{cluster_.env(), unlimited(), meta_.service(),    chunks_,
-                     cluster_,       nodes_,      [] { return true; }};
+  Repairer repairer_{cluster_.env(), RepairOptions{}, meta_.service(),    chunks_,
+                     cluster_,       nodes_,          [] { return true; }};
 };
 
 }  // namespace predastore::repair::testing

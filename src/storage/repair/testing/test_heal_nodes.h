@@ -60,11 +60,4 @@ class TestHealNodes final : public HealNodes {
   chunk::testing::TestCluster& cluster_;
 };
 
-// Without limits and waits that a test would have to sit out.
-inline RepairOptions unlimited() {
-  RepairOptions options;
-  options.heal.bytes_per_second = 0;
-  return options;
-}
-
 }  // namespace predastore::repair::testing
