@@ -186,8 +186,6 @@ class Node {
 
   cluster::NodeStatus status() const;
   void set_starting(bool is_starting) { is_starting_ = is_starting; }  // for status()
-  // As far as this node knows, with or without a replica. Any thread.
-  FeatureLevel cluster_level() const;
   void note_caught_up() { is_catching_up_ = false; }
   // Asks another node (or this one, at once). Unavailable or TimedOut: it is not up.
   Task<Result<cluster::NodeStatus>> ping(NodeId node, Instant deadline);

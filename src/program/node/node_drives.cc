@@ -142,10 +142,6 @@ Task<Result<void>> Node::open_drives() {
   co_return Result<void>{};
 }
 
-FeatureLevel Node::cluster_level() const {
-  return std::max(parts_->state_machine->feature_level(), parts_->meta->known_level());
-}
-
 // The drives open before the metadata and the journal, and close after them.
 void Node::connect_scrub(shard::ShardStoreOptions& options) {
   options.queue_repairs = std::bind_front(&Node::queue_repairs, this);
@@ -230,7 +226,9 @@ Task<void> Node::follow_drives() {
     drives::CopyFacts facts;
     facts.configured = config().metadata.copies;
     facts.rs = rs();
-    facts.is_voter = replica().status().is_voter && state().is_initialised();
+    // This also runs while the node can return to 0.1.0, which would ignore new copies.
+    facts.is_voter =
+        replica().status().is_voter && state().feature_level() >= feature::kAutomaticCopies;
     facts.data_dir = config().data_dir;
     facts.file_system = file_system;
     facts.configured_disk = config().configured_data_disk;

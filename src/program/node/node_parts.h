@@ -47,7 +47,6 @@
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
 #include "shard/drives/drive_set.h"
-#include "shard/service/gated_shards.h"
 #include "shard/service/loop_local_shards.h"
 #include "shard/service/routed_shard_service.h"
 #include "shard/service/shard_server.h"
@@ -97,7 +96,6 @@ struct Node::Parts {
   std::unique_ptr<shard::DriveSet> drives;
   bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;
-  std::unique_ptr<shard::GatedShards> gate;
   std::unique_ptr<shard::LoopLocalShards> local_shards;
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
