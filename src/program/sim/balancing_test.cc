@@ -33,6 +33,7 @@ class Balancing : public ObjectCluster {
                                          DiskOptions{}, make);
     for (std::size_t i = 0; i < founders; ++i) cluster_->start(i);
     pass(4s);
+    wait_until_served();
     create_bucket("bucket", rs);
   }
   Door door() { return Door{cluster_->life(gateway_)}; }
@@ -209,9 +210,7 @@ TEST_F(Balancing, a_cluster_is_not_healthy_until_its_second_node_is_in_the_ring)
 
 TEST_F(Balancing, an_upgraded_cluster_waits_for_its_operator_and_for_all_nodes) {
   tunables_.first_level = FeatureLevel::twenty_first;
-  tunables_.upgrade_wait = 1s;
   found({1, 1, 1, 4, 4}, 5);
-  ASSERT_TRUE(holds_within(60s, [this] { return state().feature_level >= feature::kBalancing; }));
   EXPECT_TRUE(keeps_ring());
   EXPECT_EQ(state().ring.epoch, RingEpoch{1});
   cluster_->kill(4, Cluster::Death::process);

@@ -189,7 +189,7 @@ void Clients::conclude(const Door& at, const std::string& key, std::uint64_t beg
   }
 }
 
-// A cluster has no master key at first, and none below feature::kEncryption.
+// A cluster has no master key at first.
 Task<Result<object::NewEncryption>> Clients::encryption_of(Door at, const Version* version) {
   object::NewEncryption encryption;
   if (!options_.encrypts || version->number % 2 == 0) co_return encryption;

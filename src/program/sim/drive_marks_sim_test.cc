@@ -35,13 +35,6 @@ void without_move_marks(meta::pb::Command& command) {
   if (command.has_raise_drive_mark()) command.mutable_raise_drive_mark()->set_sequence(1);
 }
 
-void without_opening_marks(meta::pb::Command& command) {
-  if (!command.has_open_drives()) return;
-  for (meta::pb::ListedRun& run : *command.mutable_open_drives()->mutable_runs()) {
-    if (!run.has_ended()) run.set_sequence(0);
-  }
-}
-
 void without_run_ends(meta::pb::Command& command) {
   if (!command.has_open_drives()) return;
   for (meta::pb::ListedRun& run : *command.mutable_open_drives()->mutable_runs()) {
@@ -129,19 +122,6 @@ std::size_t lose_moved_shards(MarksCluster& cluster) {
   cluster.create(3);
   const auto saved = cluster.snapshot(kRolledDrive);
   drain_second_drive(cluster);
-  cluster.roll_back(kRolledDrive, saved);
-  return cluster.count_unnoticed(1);
-}
-
-std::size_t lose_shards_from_before_the_upgrade(MarksCluster& cluster) {
-  cluster.tunables.first_level = FeatureLevel::twenty_second;
-  cluster.tunables.upgrade_wait = 15s;
-  cluster.create(3);
-  const auto saved = cluster.snapshot(kRolledDrive);
-  cluster.put(1);
-  cluster.wait_for("the upgrade",
-                   [&] { return cluster.node(1).state().feature_level() >= feature::kExactMarks; });
-  cluster.pass(5s);
   cluster.roll_back(kRolledDrive, saved);
   return cluster.count_unnoticed(1);
 }
@@ -313,10 +293,6 @@ TEST(DriveMarkSteps, a_repair_raises_the_mark) {
 
 TEST(DriveMarkSteps, a_move_between_drives_raises_the_mark) {
   expect_step_needed(lose_moved_shards, without_move_marks);
-}
-
-TEST(DriveMarkSteps, an_opening_raises_the_mark) {
-  expect_step_needed(lose_shards_from_before_the_upgrade, without_opening_marks);
 }
 
 TEST(DriveMarkSteps, the_end_of_a_run_reveals_a_late_shard) {

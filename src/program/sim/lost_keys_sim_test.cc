@@ -179,7 +179,6 @@ class LostSystemDisks : public LostKeys, public ::testing::WithParamInterface<st
     ASSERT_TRUE(run(meta().set_default_encryption(true, soon())));
     write("before");
     ASSERT_NO_FATAL_FAILURE(rotate_under_faults());
-    ASSERT_TRUE(holds_within(5min, [this] { return state().feature_level == kBuildFeatureLevel; }));
     confirm_with_new_ca();
     for (int round = 0; round < 3; ++round) {
       ASSERT_NO_FATAL_FAILURE(rotate_under_faults());
@@ -214,7 +213,6 @@ TEST_P(LostSystemDisks, the_first_secret_restores_everything) { run_scenario(); 
 
 TEST_P(LostSystemDisks, the_first_secret_restores_an_upgraded_cluster) {
   tunables_.first_level = FeatureLevel::twenty_second;
-  tunables_.upgrade_wait = 30s;
   run_scenario();
 }
 

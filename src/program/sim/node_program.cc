@@ -127,7 +127,7 @@ Tunables Tunables::draw(SimRandom& random) {
     tunables.limits.inline_max_bytes = static_cast<std::uint32_t>(random.between(1, 32 * 1024));
   if (random.below(2) == 0) tunables.raft_log_bytes = 32 * 1024 << random.below(4);
   tunables.flush_interval = random.between(Duration{1s}, Duration{15s});
-  if (random.below(2) == 0) tunables.first_level = FeatureLevel::first;
+  if (random.below(2) == 0) tunables.first_level = kLowestServedLevel;
   tunables.upgrade_wait = random.between(Duration{1s}, Duration{30s});
   return tunables;
 }

@@ -19,10 +19,11 @@ class DefaultPools : public ObjectCluster {
   using Drives = std::vector<std::pair<std::size_t, std::size_t>>;  // machine and drive
 
   // Every machine has these drives. The first shares its disk with the metadata.
-  void install(std::size_t nodes, const std::vector<Pool>& pools) {
+  void install(std::size_t nodes, const std::vector<Pool>& pools, bool is_rs_automatic = true) {
     const auto unlabelled = static_cast<std::size_t>(std::ranges::count(pools, Pool{}));
     tunables_.rs = automatic_rs(nodes > 1 ? nodes : unlabelled);
-    tunables_.is_rs_automatic = tunables_.is_installed = true;
+    tunables_.is_rs_automatic = is_rs_automatic;
+    tunables_.is_installed = true;
     tunables_.drive_pools = {pools};
     start(nodes);
     pass(5s);
@@ -282,16 +283,14 @@ TEST_F(FullPoolJournal, gets_the_segment_that_only_another_pool_stored_before_a_
   EXPECT_TRUE(run(meta().get_bucket("later", soon())));
 }
 
+// A fixed scheme leaves the same state as a release that had no scheme for each pool.
 TEST_F(DefaultPools, an_upgrade_warns_about_missing_parity_and_one_command_adds_it) {
-  tunables_.first_level = feature::kPools;
-  tunables_.known_levels = {feature::kPools};
-  tunables_.upgrade_wait = 1s;
-  ASSERT_NO_FATAL_FAILURE(install(1, home_server_));
+  ASSERT_NO_FATAL_FAILURE(install(1, home_server_, /*is_rs_automatic=*/false));
   create_bucket("photos", node(0).rs());
   use_class_in(hdd_pool());
   ASSERT_TRUE(put("photos", "old"));
   cut_power();
-  tunables_.known_levels.clear();
+  tunables_.is_rs_automatic = true;
   start_and_read(false);
   ASSERT_TRUE(holds_within(1min, [this] { return state().pools.defaults.is_automatic; }));
   pass(10s);

@@ -83,18 +83,6 @@ TEST_F(Redundancy, a_narrowed_write_does_not_make_a_readable_cluster_unavailable
   EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("before this outage")));
 }
 
-TEST_F(Redundancy, below_level_12_a_migration_converts_the_bucket) {
-  tunables_.first_level = FeatureLevel::eleventh;
-  start_with_bucket(3);
-  kill(2);
-  put_each_form("b", "during");
-  EXPECT_FALSE(all_have_scheme({2, 1}));
-  cluster_->start(2);
-  EXPECT_TRUE(holds_within(60s, [this] { return all_have_scheme({2, 1}); }));
-  EXPECT_EQ(run(meta().jobs(soon())).value().at(0).kind, JobKind::rs_migrate);
-  EXPECT_EQ(count_unreadable(), 0U);
-}
-
 TEST_F(Redundancy, the_setting_allows_or_rejects_writes_without_a_spare_shard) {
   start_with_bucket(3);
   kill(2);
@@ -217,9 +205,7 @@ TEST_F(Redundancy, a_full_zone_rejects_writes_until_it_has_space) {
 
 TEST_F(Redundancy, an_upgraded_cluster_keeps_writing_beside_a_full_zone) {
   tunables_.first_level = FeatureLevel::twenty_second;
-  tunables_.upgrade_wait = 1s;
   start(4);
-  ASSERT_TRUE(holds_within(60s, [this] { return state().feature_level >= feature::kStrictZones; }));
   assign_zones();
   create_bucket("b", {2, 1});
   fill(2);

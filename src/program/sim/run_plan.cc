@@ -1,6 +1,5 @@
 #include "sim/run_plan.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -68,16 +67,6 @@ void draw_machines(SimRandom& random, bool may_draw_pools, RunPlan& plan) {
   if (may_draw_pools) plan.scenario.clients.pool = hdd_pool();  // no step would move the bucket
 }
 
-FeatureLevel required_level(const RunPlan& plan) {
-  const Scenario& scenario = plan.scenario;
-  if (!plan.tunables.drive_pools.empty()) return feature::kPools;
-  if (scenario.has_versions) return feature::kObjectLock;
-  if (plan.founder_count == 1) return feature::kAutomaticCopies;
-  // Below the second level, a rebalance forgets which shards were lost.
-  const bool loses_drives = std::ranges::count(scenario.steps, Step::Kind::renew, &Step::kind) > 0;
-  return loses_drives || scenario.shape_commands > 0 ? FeatureLevel::second : FeatureLevel::first;
-}
-
 }  // namespace
 
 RunPlan RunPlan::draw(std::uint64_t seed, const Scenario& scenario) {
@@ -107,7 +96,6 @@ RunPlan RunPlan::draw(std::uint64_t seed, const Scenario& scenario) {
   plan.tunables.is_installed = true;
   // Servers always run this check. Without it, the drive marks alone must find lost shards.
   if (!scenario.tunables) plan.tunables.checks_new_shards = seed % 3 != 0;
-  plan.tunables.first_level = std::max(plan.tunables.first_level, required_level(plan));
   return plan;
 }
 

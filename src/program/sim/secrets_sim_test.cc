@@ -82,15 +82,24 @@ TEST_F(SealedSecrets, callers_read_and_compare_plaintext_that_is_never_stored) {
   EXPECT_FALSE(run(sealing().fetch_record(soon())).value().had_plaintext);
 }
 
-TEST_F(SealedSecrets, plaintext_is_replaced_only_once_a_downgrade_is_impossible) {
-  tunables_.first_level = FeatureLevel::twentieth;
-  tunables_.upgrade_wait = 40s;
+TEST_F(SealedSecrets, the_plaintext_of_an_earlier_release_is_sealed) {
   start(3);
-  store_secrets();
-  pass(12s);
-  ASSERT_EQ(state().feature_level, FeatureLevel::twentieth);
-  EXPECT_FALSE(is_stored(std::string{meta::kSealedMark}));
-  EXPECT_TRUE(is_stored(kSecret));
+  meta::pb::AccessRecord record;
+  record.mutable_key()->set_id("KEY");
+  record.mutable_key()->set_is_enabled(true);
+  record.mutable_key()->set_secret(kSecret);
+  std::vector<meta::pb::Command> commands(2);
+  meta::pb::ChangeAccess& change = *commands[0].mutable_change_access();
+  change.set_generation(run(meta().fetch(meta::pb::ListAccess{}, soon())).value().generation());
+  meta::pb::Pair& row = *change.add_rows();
+  row.set_key(meta::access_records::name_of(record));
+  row.set_value(record.SerializeAsString());
+  commands[1].mutable_put_setting()->set_name(kPiece);
+  commands[1].mutable_put_setting()->set_value(largest_piece());
+  // execute() bypasses the secret filter.
+  for (const meta::pb::Command& command : commands)
+    ASSERT_TRUE(run(meta().execute(command, soon())));
+  ASSERT_TRUE(is_stored(kSecret));
   EXPECT_TRUE(holds_within(180s, [this] { return !is_stored(kSecret); }));
   EXPECT_TRUE(can_read(0) && can_read(2));
   EXPECT_TRUE(run(sealing().fetch_record(soon())).value().had_plaintext);

@@ -40,13 +40,9 @@ Task<Result<JobRecord>> set_job(std::shared_ptr<Life> life, JobId id, JobState s
   co_return co_await node_at(life).meta().set_job_state(id, state, deadline);
 }
 
-// From feature level 4 on, which the cluster may still be waiting for.
 Task<Result<void>> announce_drives(std::shared_ptr<Life> life, NodeId from, NodeId to) {
   const Instant deadline = life->host.clock.now() + 10s;
   meta::MetaService& meta = node_at(life).meta();
-  const auto state = co_await meta.cluster_state(deadline);
-  if (!state || state->feature_level < feature::kDriveReuse)
-    co_return make_error(ErrorCode::Unavailable, "the feature level is too low");
   co_return co_await meta.put_setting(repair::kReturnedNode.key(meta::settings::id_of(to)),
                                       fmt::format("{:016x}", from.value()), deadline);
 }

@@ -16,7 +16,7 @@ class UpgradeSim : public ::testing::Test {
   UpgradeSim() {
     telemetry::set_log_level(telemetry::LogLevel::error);
     tunables_.write_epoch_interval = 1s;
-    tunables_.first_level = FeatureLevel::first;
+    tunables_.first_level = kLowestServedLevel;
     tunables_.upgrade_wait = 20s;
     cluster_ =
         std::make_unique<Cluster>(scheduler_, 41, 3, NetworkOptions{}, DiskOptions{},
@@ -63,7 +63,7 @@ class UpgradeSim : public ::testing::Test {
 };
 
 TEST_F(UpgradeSim, nodes_are_replaced_one_by_one_with_a_way_back_until_the_level_rises) {
-  constexpr FeatureLevel kOld = FeatureLevel::first;
+  constexpr FeatureLevel kOld = kLowestServedLevel;
   constexpr FeatureLevel kNew = kBuildFeatureLevel;
   tunables_.known_levels = {kNew, kOld, kOld};
   start_all();
@@ -96,7 +96,7 @@ TEST_F(UpgradeSim, an_operator_holds_the_level_or_has_it_rise_at_once) {
   start_all();
   ASSERT_TRUE(run(meta::wish_upgrade(&node(0).meta(), meta::UpgradeWish::hold, soon())));
   pass(60s);
-  EXPECT_EQ(level(0), FeatureLevel::first);
+  EXPECT_EQ(level(0), kLowestServedLevel);
   ASSERT_TRUE(run(meta::wish_upgrade(&node(0).meta(), meta::UpgradeWish::now, soon())));
   pass(5s);
   for (std::size_t machine = 0; machine < 3; ++machine)

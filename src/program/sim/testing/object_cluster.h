@@ -54,9 +54,18 @@ class ObjectCluster : public ::testing::Test {
         std::make_unique<Cluster>(scheduler_, 52, count, NetworkOptions{}, DiskOptions{}, make);
     for (std::size_t i = 0; i < count; ++i) cluster_->start(i);
     pass(4s);
+    wait_until_served();
     if (tunables_.drive_pools.empty()) return;
     ASSERT_TRUE(holds_within(60s, [this] { return do_rings_match_drives(); }));
     ASSERT_TRUE(holds_within(60s, [this] { return are_jobs_over(); }));
+  }
+  // A cluster that is created below the lowest served level first raises its level.
+  void wait_until_served() {
+    if (tunables_.first_level >= kLowestServedLevel) return;
+    ASSERT_TRUE(holds_within(60s, [this] {
+      return cluster_->is_up(gateway_) && state().feature_level >= kLowestServedLevel;
+    }));
+    pass(4s);
   }
   // One machine with three SSDs and three HDDs, or nodes with one HDD, of which three have an SSD.
   // The bucket "hot" is on the SSDs, which are the pool `default`, and "cold" on the HDDs.
