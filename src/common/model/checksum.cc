@@ -13,19 +13,17 @@ namespace {
 using Algorithm = ChecksumAlgorithm;
 using digest::HashKind;
 
-constexpr FeatureLevel kFirst = FeatureLevel::first;
-constexpr FeatureLevel kThird = feature::kMoreChecksums;
 constexpr auto kAlgorithms = std::to_array<ChecksumInfo>({
-    {Algorithm::crc32, "CRC32", "x-amz-checksum-crc32", 4, true, true, kFirst},
-    {Algorithm::crc32c, "CRC32C", "x-amz-checksum-crc32c", 4, true, true, kFirst},
-    {Algorithm::crc64nvme, "CRC64NVME", "x-amz-checksum-crc64nvme", 8, true, false, kFirst},
-    {Algorithm::sha1, "SHA1", "x-amz-checksum-sha1", 20, false, true, kFirst},
-    {Algorithm::sha256, "SHA256", "x-amz-checksum-sha256", 32, false, true, kFirst},
-    {Algorithm::sha512, "SHA512", "x-amz-checksum-sha512", 64, false, true, kThird},
-    {Algorithm::md5, "MD5", "x-amz-checksum-md5", 16, false, true, kThird},
-    {Algorithm::xxhash64, "XXHASH64", "x-amz-checksum-xxhash64", 8, false, true, kThird},
-    {Algorithm::xxhash3, "XXHASH3", "x-amz-checksum-xxhash3", 8, false, true, kThird},
-    {Algorithm::xxhash128, "XXHASH128", "x-amz-checksum-xxhash128", 16, false, true, kThird},
+    {Algorithm::crc32, "CRC32", "x-amz-checksum-crc32", 4, true, true},
+    {Algorithm::crc32c, "CRC32C", "x-amz-checksum-crc32c", 4, true, true},
+    {Algorithm::crc64nvme, "CRC64NVME", "x-amz-checksum-crc64nvme", 8, true, false},
+    {Algorithm::sha1, "SHA1", "x-amz-checksum-sha1", 20, false, true},
+    {Algorithm::sha256, "SHA256", "x-amz-checksum-sha256", 32, false, true},
+    {Algorithm::sha512, "SHA512", "x-amz-checksum-sha512", 64, false, true},
+    {Algorithm::md5, "MD5", "x-amz-checksum-md5", 16, false, true},
+    {Algorithm::xxhash64, "XXHASH64", "x-amz-checksum-xxhash64", 8, false, true},
+    {Algorithm::xxhash3, "XXHASH3", "x-amz-checksum-xxhash3", 8, false, true},
+    {Algorithm::xxhash128, "XXHASH128", "x-amz-checksum-xxhash128", 16, false, true},
 });
 
 // None for CRCs.

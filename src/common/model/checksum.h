@@ -9,7 +9,6 @@
 
 #include "base/buffer.h"
 #include "digest/hash.h"
-#include "model/feature_level.h"
 #include "model/layout.h"
 
 namespace predastore {
@@ -17,12 +16,11 @@ namespace predastore {
 // What S3 says of an algorithm of its x-amz-checksum-* headers.
 struct ChecksumInfo {
   ChecksumAlgorithm algorithm;
-  std::string_view name;       // "CRC64NVME"
-  std::string_view header;     // "x-amz-checksum-crc64nvme"
-  std::size_t size_bytes;      // of a raw value
-  bool may_be_full_object;     // of an upload in parts: comes from those of the parts alone
-  bool may_be_composite;       // of an upload in parts
-  FeatureLevel feature_level;  // that a cluster needs to store it
+  std::string_view name;    // "CRC64NVME"
+  std::string_view header;  // "x-amz-checksum-crc64nvme"
+  std::size_t size_bytes;   // of a raw value
+  bool may_be_full_object;  // of an upload in parts: comes from those of the parts alone
+  bool may_be_composite;    // of an upload in parts
 };
 
 std::span<const ChecksumInfo> all_checksums();

@@ -59,7 +59,7 @@ struct ChunkLayout {
   friend bool operator==(const ChunkLayout&, const ChunkLayout&) = default;
 };
 
-// The numbers are in stored records; builds of the second feature level know them up to sha256.
+// The numbers are in stored records.
 enum class ChecksumAlgorithm : std::uint8_t {
   none = 0,
   crc32 = 1,
@@ -206,7 +206,7 @@ struct BucketRecord {
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;
 };
 
-// Who chose the weight of a slot, from feature::kBalancing on. The numbers are stored.
+// Who chose the weight of a slot. The numbers are stored.
 enum class WeightSource : std::uint8_t { unspecified = 0, pinned = 1, fitted = 2 };
 
 struct RingSlot {

@@ -93,11 +93,6 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
 Task<Result<void>> JobControl::report(JobState state) {
   JobProgress progress = job_.progress;
   if (progress.detail.size() > kDetailMaxBytes) progress.detail.resize(kDetailMaxBytes);
-  if (!progress.clean_under.empty()) {
-    PREDA_CO_TRY(const bool is_supported, co_await runner_.meta_.has_reached(
-                                              feature::kCleanPasses, runner_.call_deadline()));
-    if (!is_supported) progress.clean_under.clear();
-  }
   auto answer = co_await runner_.meta_.report_job(job_.id, job_.claim, state, std::move(progress),
                                                   runner_.call_deadline());
   if (answer) {

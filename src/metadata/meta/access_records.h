@@ -42,7 +42,7 @@ std::string aws_policy_id(std::string_view name);
 pb::Entity implicit_user(const pb::AccessKey& key,
                          const std::function<bool(const std::string&)>& exists);
 
-// Below feature::kAccessControl, a key is the setting "access_key/ID".
+// Below feature level 7, a key is stored as the setting "access_key/ID".
 std::string encode_key_setting(const pb::AccessKey& key);
 std::optional<pb::AccessKey> decode_key_setting(std::string_view id, std::string_view value);
 

@@ -73,7 +73,7 @@ class BucketService : public virtual Client {
   Task<Result<BucketRecord>> create_bucket(BucketRecord bucket,
                                            WriteDeadline deadline);  // AlreadyExists
   // `has_object_lock` in a new bucket also enables versioning.
-  // With settings from the beginning. Unsupported as of set_bucket_document().
+  // With settings from the beginning.
   Task<Result<BucketRecord>> create_bucket_with(BucketRecord bucket, BucketDocuments documents,
                                                 WriteDeadline deadline);
   Task<Result<void>> delete_bucket(
@@ -83,18 +83,16 @@ class BucketService : public virtual Client {
   Task<Result<std::vector<BucketRecord>>> list_buckets(Instant deadline);  // all
   Task<Result<BucketPage>> bucket_page(BucketQuery wanted, Instant deadline);
   // Answers with how it is then. NotFound "bucket"; Conflict: the ring has fewer nodes than the
-  // scheme needs. A quota is Unsupported until the cluster has reached the third feature level.
+  // scheme needs.
   Task<Result<BucketRecord>> set_bucket_options(BucketOptions options, Instant deadline);
   // In order of names; `largest` not 0: so many, those with the most bytes first. None of buckets
-  // that are not counted yet, and of all below the third feature level.
+  // that are not counted yet.
   Task<Result<std::vector<BucketUse>>> bucket_uses(std::uint32_t largest, Instant deadline);
   Task<Result<BucketDocument>> get_bucket_document(std::string bucket, std::string name,
                                                    Instant deadline);
-  // Unsupported below feature::kAccessControl.
   Task<Result<BucketWithDocuments>> get_bucket_documents(std::string bucket,
                                                          std::vector<std::string> names,
                                                          Instant deadline);
-  // Unsupported until the cluster has reached the second feature level.
   Task<Result<void>> set_bucket_document(BucketDocumentChange change, WriteDeadline deadline);
   // Conflict Reason::bucket_state: a bucket with Object Lock cannot be suspended.
   Task<Result<BucketRecord>> set_versioning(std::string bucket, Versioning versioning,

@@ -55,14 +55,5 @@ TEST_F(DefaultEncryption, cannot_be_a_customer_key) {
   EXPECT_EQ(set_default({.mode = EncryptionMode::sse_c}).error().code, ErrorCode::InvalidArgument);
 }
 
-TEST_F(DefaultEncryption, requires_its_feature_level) {
-  TestMetaOptions options;
-  options.feature_level = FeatureLevel::ninth;
-  start(options);
-  EXPECT_EQ(set_default({.mode = EncryptionMode::sse_s3}).error().code, ErrorCode::Unsupported);
-  EXPECT_EQ(run(service().set_default_encryption(true, soon())).error().code,
-            ErrorCode::Unsupported);
-}
-
 }  // namespace
 }  // namespace predastore::meta

@@ -30,8 +30,7 @@ std::uint64_t backlog_start_of(const pb::Subscription& subscription) {
 
 Task<Result<pb::FeedList>> fetch_feeds(Client& meta, Instant deadline) {
   pb::FeedList all;
-  PREDA_CO_TRY(bool has_more, co_await meta.has_reached(feature::kChangeFeed, deadline));
-  while (has_more) {
+  for (bool has_more = true; has_more;) {
     pb::ListFeeds query;
     query.set_now_ms(meta.wall_now().time_since_epoch().count());
     if (!all.feeds().empty()) query.set_after(all.feeds().rbegin()->incarnation());

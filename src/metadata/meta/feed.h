@@ -64,7 +64,7 @@ std::uint64_t backlog_of(const pb::Subscription& subscription);
 // No pending event has a lower sequence number.
 std::uint64_t backlog_start_of(const pb::Subscription& subscription);
 
-// All pages of ListFeeds. Empty below feature::kChangeFeed.
+// All pages of ListFeeds.
 Task<Result<pb::FeedList>> fetch_feeds(Client& meta, Instant deadline);
 
 }  // namespace predastore::meta

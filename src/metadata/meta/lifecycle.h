@@ -37,8 +37,7 @@ struct LifecycleRulesChange {
   std::uint32_t first_action_days = 0;
   // Rules act only on keys with one of these prefixes. Sorted, and none starts with another.
   std::vector<std::string> prefixes{};
-  // As in BucketDocumentChange. Needs feature::kAdministration.
-  std::optional<std::uint64_t> expected_changes{};
+  std::optional<std::uint64_t> expected_changes{};  // as in BucketDocumentChange
 };
 
 // A version as the rules saw it. The digest covers every field that a rule can read.
@@ -125,7 +124,7 @@ struct LifecycleRange {
   std::string after{};
 };
 
-// Errors as of MetaService, and Unsupported below feature::kLifecycle. Used on one loop.
+// Errors as of MetaService. Used on one loop.
 class LifecycleClient {
  public:
   explicit LifecycleClient(Client& client) : client_(client) {}

@@ -65,13 +65,5 @@ TEST_F(MetaObjectEncryption, an_encrypted_upload_rejects_a_plaintext_part) {
             ErrorCode::InvalidArgument);
 }
 
-TEST_F(MetaObjectEncryption, nothing_encrypted_is_proposed_below_the_feature_level) {
-  TestMetaOptions options;
-  options.feature_level = FeatureLevel::ninth;
-  start(options);
-  EXPECT_EQ(code_of(submit(encrypted(100))), ErrorCode::Unsupported);
-  EXPECT_EQ(code_of(create_upload(customer_record())), ErrorCode::Unsupported);
-}
-
 }  // namespace
 }  // namespace predastore::meta

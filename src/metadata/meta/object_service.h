@@ -196,8 +196,6 @@ class ObjectService : public virtual LayoutReader {
   Task<Result<WriteContext>> write_context(std::string bucket, Instant deadline);
   // Bypasses the cache, which can still describe a bucket that was deleted through another node.
   Task<Result<WriteContext>> fetch_write_context(std::string bucket, Instant deadline);
-  // Below feature::kConversion: asks the leader to migrate a bucket that has narrowed chunks.
-  Task<Result<void>> request_migration(std::string bucket, Instant deadline);
 
   Task<Result<ObjectRecord>> put_object(PutObject command,
                                         WriteDeadline deadline);  // as stored, with its time
@@ -233,11 +231,11 @@ class ObjectService : public virtual LayoutReader {
   Task<Result<void>> rename_object(RenameObject command, WriteDeadline deadline);
   Task<Result<ListPage>> list_objects(ListQuery query, Instant deadline);
 
-  // One result for each entry, in order. Works at every feature level and in every bucket.
+  // One result for each entry, in order. Works in every bucket.
   Task<Result<std::vector<DeleteResult>>> delete_versions(std::string bucket,
                                                           std::vector<VersionToDelete> entries,
                                                           WriteDeadline deadline);
-  // Works at every feature level and in every bucket.
+  // Works in every bucket.
   Task<Result<VersionPage>> list_versions(VersionQuery query, Instant deadline);
   // Stores a version or delete marker of another store, keeping the record's id, time, ETag and
   // lock. Without a position, its time orders it. AlreadyExists if the id is taken.
@@ -266,8 +264,7 @@ class ObjectService : public virtual LayoutReader {
   Task<Result<OpenUploads>> open_uploads(std::int64_t old_before_ms, Instant deadline);
 
   // Somebody still reads objects that were replaced or deleted, each named by the last ObjectID
-  // that was released of it: their garbage waits as if that had been now. Nothing below the feature
-  // level that knows it.
+  // that was released of it: their garbage waits as if that had been now.
   Task<Result<void>> hold_garbage(std::vector<ObjectId> last_ids, Instant deadline);
 };
 

@@ -105,15 +105,6 @@ TEST_F(Options, documents_of_a_bucket_change_end_with_it_and_are_bounded) {
   EXPECT_EQ(run(service().get_bucket_document("with", "tagging", soon()))->value, "t");
 }
 
-TEST_F(Options, a_cluster_of_the_first_feature_level_takes_no_documents) {
-  TestMetaOptions old;
-  old.feature_level = FeatureLevel::first;
-  start(old);
-  BucketDocumentChange change{"b", "cors", "rules", {}};
-  EXPECT_EQ(code_of(run(service().set_bucket_document(change, soon()))), ErrorCode::Unsupported);
-  EXPECT_EQ(run(service().get_bucket_document("b", "cors", soon()))->value, std::nullopt);
-}
-
 TEST_F(Options, a_mark_of_a_drive_never_goes_back_unless_the_drive_was_reconciled) {
   EXPECT_TRUE(marks().empty());
   ASSERT_TRUE(report({mark(1, 50), mark(2, 7)}));

@@ -38,7 +38,7 @@ struct OwnerPage {
   std::uint64_t rows_read = 0;
 };
 
-// The scan can miss an object that is renamed meanwhile. Fails if an older build answers.
+// The scan can miss an object that is renamed meanwhile.
 Task<Result<OwnerPage>> fetch_owners(Client* client, OwnerQuery query, Instant deadline);
 
 }  // namespace predastore::meta

@@ -16,7 +16,7 @@
 // names every member of the cluster; the others name those with a drive in their pool.
 namespace predastore::meta {
 
-// What the cluster has decided for its pools, from feature::kPoolSchemes on.
+// What the cluster has decided for its pools.
 struct PoolDefaults {
   bool is_automatic = false;       // the configuration names no scheme, so each pool has its own
   std::set<Pool> mirrored{};       // 2+1 would reduce their usable capacity

@@ -237,14 +237,5 @@ TEST_F(MetaPools, default_can_lose_all_drives_once_another_pool_takes_the_bucket
   EXPECT_EQ(code_of(choose(Pool{})), ErrorCode::NotFound);
 }
 
-TEST_F(MetaPools, pools_need_their_feature_level) {
-  TestMetaOptions options;
-  options.feature_level = FeatureLevel::twenty_first;
-  start(options);
-  EXPECT_EQ(code_of(set_ring(hdd_, 3)), ErrorCode::Unsupported);
-  EXPECT_EQ(code_of(choose(Pool{})), ErrorCode::Unsupported);
-  EXPECT_EQ(code_of(set_class(Pool{})), ErrorCode::Unsupported);
-}
-
 }  // namespace
 }  // namespace predastore::meta

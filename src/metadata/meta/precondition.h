@@ -22,7 +22,7 @@ std::string guard_digest(const ObjectRecord& record);
 struct Precondition {
   std::optional<std::string> if_match;  // an etag or "*"
   bool if_none_match_any = false;       // If-None-Match: *
-  // Only for PutObject, from feature::kVersionGuards. Fails with Reason::version_changed.
+  // Only for PutObject. Fails with Reason::version_changed.
   std::optional<ExpectedVersion> source{};
 };
 

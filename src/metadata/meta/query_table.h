@@ -15,41 +15,39 @@
   ROW(GetBucket, get_bucket, answer_bucket, BucketList, buckets, kBase, lookup)                    \
   ROW(ListBuckets, list_buckets, answer_buckets, BucketList, buckets, kBase, scan)                 \
   ROW(GetBucketDocument, bucket_document, answer_bucket_document, BucketDocument, bucket_document, \
-      kBucketDocuments, lookup)                                                                    \
+      kBase, lookup)                                                                               \
   ROW(GetBucketDocuments, bucket_documents, answer_bucket_documents, BucketDocuments,              \
-      bucket_documents, kAccessControl, lookup)                                                    \
+      bucket_documents, kBase, lookup)                                                             \
   ROW(GetWriteContext, write_context, answer_write_context, WriteContextAnswer, write_context,     \
       kBase, lookup)                                                                               \
-  ROW(GetBucketUses, bucket_uses, answer_bucket_uses, BucketUses, bucket_uses, kBucketUsage, scan) \
+  ROW(GetBucketUses, bucket_uses, answer_bucket_uses, BucketUses, bucket_uses, kBase, scan)        \
   /* queries/object_queries.cc */                                                                  \
   ROW(GetObject, get_object, answer_object, ObjectAnswer, object, kBase, lookup)                   \
   ROW(ListObjects, list_objects, answer_object_page, ObjectPage, object_page, kBase, scan)         \
-  ROW(ListVersions, list_versions, answer_version_page, VersionPage, version_page, kVersioning,    \
-      scan)                                                                                        \
+  ROW(ListVersions, list_versions, answer_version_page, VersionPage, version_page, kBase, scan)    \
   ROW(GetUpload, get_upload, answer_upload, Upload, upload, kBase, lookup)                         \
   ROW(ListParts, list_parts, answer_part_page, PartPage, part_page, kBase, scan)                   \
   ROW(ListUploads, list_uploads, answer_upload_page, UploadPage, upload_page, kBase, scan)         \
   ROW(GetOpenUploads, open_uploads, answer_open_uploads, OpenUploads, open_uploads, kBase, scan)   \
   /* queries/lifecycle_queries.cc */                                                               \
   ROW(GetLifecycleStatus, lifecycle_status, answer_lifecycle_status, LifecycleStatus,              \
-      lifecycle_status, kLifecycle, scan)                                                          \
+      lifecycle_status, kBase, scan)                                                               \
   ROW(GetLifecyclePage, lifecycle_page, answer_lifecycle_page, LifecyclePage, lifecycle_page,      \
-      kLifecycle, scan)                                                                            \
+      kBase, scan)                                                                                 \
   /* queries/feed_queries.cc */                                                                    \
-  ROW(ReadFeed, read_feed, answer_feed_page, FeedPage, feed_page, kChangeFeed, scan)               \
-  ROW(ListFeeds, list_feeds, answer_feeds, FeedList, feeds, kChangeFeed, scan)                     \
+  ROW(ReadFeed, read_feed, answer_feed_page, FeedPage, feed_page, kBase, scan)                     \
+  ROW(ListFeeds, list_feeds, answer_feeds, FeedList, feeds, kBase, scan)                           \
   /* queries/origin_queries.cc */                                                                  \
-  ROW(ListOrigins, list_origins, answer_origins, OriginPage, origin_page, kStandby, scan)          \
+  ROW(ListOrigins, list_origins, answer_origins, OriginPage, origin_page, kBase, scan)             \
   /* queries/retained_queries.cc */                                                                \
-  ROW(ListRetained, list_retained, answer_retained_page, RetainedPage, retained_page, kStandby,    \
-      scan)                                                                                        \
+  ROW(ListRetained, list_retained, answer_retained_page, RetainedPage, retained_page, kBase, scan) \
   ROW(ListRetainedStates, retained_states, answer_retained_states, RetainedStates,                 \
-      retained_states, kStandby, scan)                                                             \
+      retained_states, kBase, scan)                                                                \
   /* queries/replication_queries.cc */                                                             \
   ROW(ListReplications, list_replications, answer_replications, ReplicationList, replications,     \
-      kReplication, scan)                                                                          \
+      kBase, scan)                                                                                 \
   ROW(ReadReplication, read_replication, answer_replication_page, ReplicationPage,                 \
-      replication_page, kReplication, scan)                                                        \
+      replication_page, kBase, scan)                                                               \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \
@@ -58,19 +56,19 @@
   ROW(RepairQueue, repair_queue, answer_repair_queue, RepairItems, repair_items, kBase, scan)      \
   ROW(GarbageQueue, garbage_queue, answer_garbage_queue, GarbageItems, garbage_items, kBase, scan) \
   ROW(GetDriveMarks, drive_marks, answer_drive_marks, DriveMarks, drive_marks, kBase, scan)        \
-  ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
+  ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kBase, scan)                  \
   ROW(GetRingSettlement, ring_settlement, answer_ring_settlement, RingSettlement, ring_settlement, \
-      kDistributedRepair, lookup)                                                                  \
+      kBase, lookup)                                                                               \
   /* queries/owner_queries.cc */                                                                   \
   ROW(FindOwners, find_owners, answer_owners, OwnerPage, owner_page, kBase, scan)                  \
   /* queries/redundancy_queries.cc */                                                              \
-  ROW(ListConversions, list_conversions, answer_conversions, Conversions, conversions,             \
-      kConversion, scan)                                                                           \
-  ROW(ListMisplaced, list_misplaced, answer_misplaced, LayoutList, layouts, kPlacementCheck, scan) \
+  ROW(ListConversions, list_conversions, answer_conversions, Conversions, conversions, kBase,      \
+      scan)                                                                                        \
+  ROW(ListMisplaced, list_misplaced, answer_misplaced, LayoutList, layouts, kBase, scan)           \
   /* queries/access_queries.cc */                                                                  \
-  ROW(ListAccess, list_access, answer_access_page, AccessPage, access_page, kAccessControl, scan)  \
-  ROW(GetAccessChanges, access_changes, answer_access_changes, AccessPage, access_page,            \
-      kAccessControl, lookup)                                                                      \
+  ROW(ListAccess, list_access, answer_access_page, AccessPage, access_page, kBase, scan)           \
+  ROW(GetAccessChanges, access_changes, answer_access_changes, AccessPage, access_page, kBase,     \
+      lookup)                                                                                      \
   /* queries/cluster_queries.cc */                                                                 \
   ROW(GetClusterState, cluster_state, answer_cluster_state, ClusterStateAnswer, cluster_state,     \
       kBase, scan)                                                                                 \

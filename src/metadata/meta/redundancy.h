@@ -8,7 +8,7 @@
 #include "model/layout.h"
 
 // Data that has all its shards, but not the scheme or the zones that it should have. Apply keeps
-// one list for each, from feature::kConversion and feature::kPlacementCheck on.
+// one list for each.
 namespace predastore::meta {
 
 // A key with a version or an upload that was written with a narrowed scheme, or to another pool.

@@ -61,7 +61,6 @@ TEST_F(MetaRedundancy, earlier_levels_replay_as_before) {
   ASSERT_TRUE(put_narrowed("k"));
   EXPECT_EQ(cluster().conversion_pending, 0U);
   EXPECT_TRUE(move_part(1, false));
-  EXPECT_EQ(code_of(move_part(2, true)), ErrorCode::Unsupported);
 }
 
 TEST_F(MetaRedundancy, a_key_stays_queued_if_it_is_written_or_renamed_during_its_conversion) {

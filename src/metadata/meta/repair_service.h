@@ -20,7 +20,7 @@ namespace predastore::meta {
 struct RepairItem {
   ChunkLayout layout;
   std::vector<ShardRole> damaged;  // reported; not known to be lost, and not missing in the layout
-  std::uint64_t report_count = 0;  // grows with every report; 0 below the second feature level
+  std::uint64_t report_count = 0;  // grows with every report
 };
 // Shards to delete: of each layout the stored, not missing places, by its generation. A large entry
 // comes in several items, one after the other is done.
@@ -35,8 +35,7 @@ struct GarbageItem {
 // becomes garbage. `layout.write_epoch` is set from `write_epoch`.
 //
 // The chunk leaves the repair queue when no role is missing and every reported one was written anew
-// or is among `good_roles`, with no report after `reports_seen`. Below the second feature level it
-// leaves when no role is missing, and the last two fields must be empty.
+// or is among `good_roles`, with no report after `reports_seen`.
 struct SwapLayout {
   ChunkLayout layout;
   WriteEpoch write_epoch;
@@ -97,7 +96,7 @@ struct ClusterState {
   std::uint64_t misplaced_count = 0;      // chunks
   bool is_placement_checked = false;      // that count includes all stored layouts
   Pools pools{};
-  // By pool name. Chunks that were found before feature::kStrictZones may be in any pool.
+  // By pool name. Chunks that were found below feature level 23 may be in any pool.
   std::map<std::string, std::uint64_t> misplaced_by_pool{};
   bool has_strict_zones = false;
 
@@ -141,7 +140,7 @@ class RepairService : public virtual LayoutReader {
                                                            Instant deadline);
   Task<Result<void>> swap_layout(SwapLayout command,
                                  Instant deadline);  // Conflict: generation moved on
-  // One command, with a result for each swap. Requires feature::kBatchedRepair.
+  // One command, with a result for each swap.
   Task<Result<std::vector<Result<void>>>> swap_layouts(std::vector<SwapLayout> swaps,
                                                        Instant deadline);
 

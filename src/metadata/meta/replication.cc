@@ -112,8 +112,7 @@ void ensure_handover(std::string& document, Incarnation source, bool has_lifecyc
 
 Task<Result<pb::ReplicationList>> fetch_replications(Client& meta, Instant deadline) {
   pb::ReplicationList all;
-  PREDA_CO_TRY(bool has_more, co_await meta.has_reached(feature::kReplication, deadline));
-  while (has_more) {
+  for (bool has_more = true; has_more;) {
     pb::ListReplications query;
     if (!all.replications().empty()) query.set_from(all.replications().rbegin()->incarnation() + 1);
     PREDA_CO_TRY(pb::ReplicationList page, co_await meta.fetch(std::move(query), deadline));

@@ -82,7 +82,7 @@ bool has_omitted(const pb::ReplicationDestination& destination, Omission omissio
 using ReplicaOrigins = std::vector<std::uint64_t>;
 ReplicaOrigins origins_of(const pb::Replication& replication);
 
-// A standby gets the handover as a comment after the rules, which older releases ignore.
+// A standby gets the handover as a comment after the rules.
 pb::ReplicationHandover handover_of(const pb::Replication& replication);
 std::string with_handover(std::string document, const pb::ReplicationHandover& handover);
 // Removes the comment. The result has no origins if it is absent or invalid.
@@ -90,7 +90,7 @@ pb::ReplicationHandover take_handover(std::string& document);
 // A source of an older release sends none, and labels its replicas with this incarnation.
 void ensure_handover(std::string& document, Incarnation source, bool has_lifecycle);
 
-// All pages of ListReplications. Empty below feature::kReplication.
+// All pages of ListReplications.
 Task<Result<pb::ReplicationList>> fetch_replications(Client& meta, Instant deadline);
 
 }  // namespace predastore::meta

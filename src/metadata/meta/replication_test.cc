@@ -540,13 +540,5 @@ TEST_F(MetaReplication, rules_and_suspended_versioning_exclude_each_other) {
   EXPECT_EQ(reason_of(set_rules({rule()})), Reason::bucket_state);
 }
 
-TEST_F(MetaTest, replication_needs_its_feature_level) {
-  TestMetaOptions options;
-  options.feature_level = feature::kChangeFeed;
-  start(options);
-  EXPECT_EQ(code_of(run(service().submit(pb::SetReplication{}, soon()))), ErrorCode::Unsupported);
-  EXPECT_EQ(run(fetch_replications(service(), soon()))->replications_size(), 0);
-}
-
 }  // namespace
 }  // namespace predastore::meta

@@ -6,9 +6,9 @@
 #include "meta/client/client.h"
 #include "model/ids.h"
 
-// From feature::kDistributedRepair, a rebalance does not rewrite a layout whose shards stay where
-// they are. The number of layouts per ring epoch then no longer shows whether data has to move, so
-// the rebalance records the result of its last pass.
+// A rebalance does not rewrite a layout whose shards stay where they are. The number of layouts per
+// ring epoch therefore does not show whether data has to move, so the rebalance records the result
+// of its last pass.
 namespace predastore::meta {
 
 struct RingSettlement {

@@ -15,7 +15,7 @@ namespace predastore::meta::settings {
 // The id of a node's member of a family.
 inline std::string id_of(NodeId node) { return fmt::format("{:016x}", node.value()); }
 
-// By key id, and only below feature::kAccessControl; see meta/access_records.h.
+// By key id, and only in a state below feature level 7; see meta/access_records.h.
 inline constexpr Setting<std::string> kAccessKey{"access_key/"};
 inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
@@ -34,18 +34,18 @@ inline constexpr Setting<std::string> kImportDifferences{"import/differences/"};
 // Of all imports together. Absent or 0: no limit.
 inline constexpr Setting<std::uint64_t> kImportRate{"import/bytes_per_second"};
 inline constexpr Setting<std::uint32_t> kImportRequests{"import/requests_per_node"};
-// A new value ends the back-off of idle imports. From feature::kImportMarks on.
+// A new value ends the back-off of idle imports.
 inline constexpr Setting<std::uint64_t> kImportWakeUp{"import/wake_up"};
-// A features::ConversionRecord. Only a cluster created at feature::kDirectoryImport has it.
+// A features::ConversionRecord. Only a cluster created at level 21 or above has it.
 inline constexpr Setting<std::string> kMinioConversion{"import/minio_conversion"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 inline constexpr Setting<std::int64_t> kKeyUsedMs{"key_used/"};  // by access key id
 inline constexpr Setting<std::int64_t> kKeyringExportedMs{"kms/exported"};
-// Set in a cluster that was created with feature::kRecoverySecret.
+// Set in a cluster that was created at level 23 or above.
 inline constexpr Setting<int> kHasNoShares{"kms/no_shares"};
 // By node: the public key of the recovery secret that its drives use.
 inline constexpr Setting<std::string> kRecoveryNode{"kms/recovery_node/"};
-// Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
+// Set in a cluster that was created at level 10 or above. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
 inline constexpr Setting<std::string> kSealingProblem{"kms/sealing_problem/"};  // by node
 inline constexpr Setting<int> kMigrationRequest{"migrate/"};                    // by bucket
@@ -57,19 +57,19 @@ inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by an operator
 // 1: weights are fitted to capacity. 0: an operator disabled that. Absent: the cluster was created
-// before feature::kBalancing, and its operator has not decided.
+// below level 22, and its operator has not decided.
 inline constexpr Setting<int> kBalancing{"ring/balancing"};
-// 1: a full zone rejects writes. Absent in a cluster from before feature::kStrictZones.
+// 1: a full zone rejects writes. Absent in a cluster that was created below level 23.
 inline constexpr Setting<int> kStrictZones{"ring/strict_zones"};
 inline constexpr Setting<std::int64_t> kLastRefitMs{"ring/last_refit/"};  // by pool
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
-// Set in a cluster that was created with feature::kStrictSenders; see Permit::require_sender().
+// Set in a cluster that was created at level 23 or above; see Permit::require_sender().
 inline constexpr Setting<int> kStrictSenders{"replication/strict_senders"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 inline constexpr Setting<int> kIsRestoredFromDrives{"restore/drives"};
 inline constexpr Setting<int> kIsRecovered{"restore/recovered"};  // by a restore or a recovery
 inline constexpr int kHasDiverged = 2;  // in kIsRecovered: the journal had a second branch
-// Of the last restore or recovery, from feature::kStandby on.
+// Of the last restore or recovery at level 17 or above.
 inline constexpr Setting<std::int64_t> kRecoveredMs{"restore/time"};
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 

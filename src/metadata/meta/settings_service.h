@@ -23,7 +23,7 @@ struct SettingChange {
   std::string name;
   std::optional<std::string> expected;  // what it is now; none: it is not there
   std::optional<std::string> value;     // none: it is taken away
-  // Name and value of another setting that must be unchanged. Requires feature::kEncryption.
+  // Name and value of another setting that must be unchanged.
   std::optional<std::pair<std::string, std::string>> guard{};
 };
 struct SettingPage {

@@ -66,12 +66,5 @@ TEST_F(StorageClasses, keep_the_ring_from_shrinking_below_their_scheme) {
   EXPECT_TRUE(run(service().new_ring(ring.epoch, ring, soon())));
 }
 
-TEST_F(StorageClasses, require_their_feature_level) {
-  TestMetaOptions options;
-  options.feature_level = FeatureLevel::seventh;
-  start(options);
-  EXPECT_EQ(code_of(set_rs("STANDARD_IA", RsConfig{1, 1})), ErrorCode::Unsupported);
-}
-
 }  // namespace
 }  // namespace predastore::meta

@@ -42,7 +42,7 @@ struct MoveParts {
   WriteEpoch write_epoch;            // taken before the first of their shards was written
   std::string version_id{};          // of the object; empty: its current version
   std::optional<ClassChange> class_change{};
-  // From feature::kCompleteMoves: the old parts are unreadable, so K shards of each chunk suffice.
+  // The old parts are unreadable, so K shards of each chunk suffice.
   bool is_relink = false;
   RetainedId retained_id{};  // not 0: selects a retained version instead of `version_id`
 };
@@ -144,7 +144,6 @@ class TopologyService : public virtual Client {
 
   Task<Result<Topology>> topology(Instant deadline);
   Task<Result<RingRecord>> ring(RingEpoch epoch, Instant deadline);
-  // From feature level 3 on.
   Task<Result<OldRings>> old_rings(Instant deadline);
   // A new node, or one whose name or addresses have changed. Conflict: it has departed.
   // AlreadyExists: another one has its name.
@@ -156,15 +155,15 @@ class TopologyService : public virtual Client {
   // is unknown or closed; there are chunks, or a bucket, of a wider scheme.
   Task<Result<void>> new_ring(RingEpoch from, RingRecord ring, Instant deadline);
   // Answers with the job that moves what the change moves: a new one, or an active one, which then
-  // runs and looks at every chunk once more. Only from the third feature level on. Conflict: as of
-  // set_node_state and new_ring, or something has changed since the plan.
+  // runs and looks at every chunk once more. Conflict: as of set_node_state and new_ring, or
+  // something has changed since the plan.
   Task<Result<JobRecord>> change_shape(ShapeChange change, Instant deadline);
   // Conflict: something names it, or still may.
   Task<Result<void>> drop_ring(RingEpoch epoch, Instant deadline);
 
   // By the leader, which this node must be (else NotLeader). All nodes must know the new level: a
   // replica that does not stops there. Conflict: `from` is not the current one.
-  // `account_id` names the first account if this reaches feature::kAccessControl.
+  // `account_id` names the first account of a cluster that has none yet.
   Task<Result<void>> raise_feature_level(FeatureLevel from, FeatureLevel to, Instant deadline,
                                          std::string account_id = {});
 };

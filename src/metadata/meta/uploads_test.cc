@@ -146,7 +146,7 @@ TEST_F(MetaUploads, a_part_completes_once_repair_has_disproved_a_report) {
   EXPECT_TRUE(complete(upload, {part}));
 }
 
-TEST_F(MetaUploads, lost_parts_are_accepted_while_older_replicas_would_accept_them) {
+TEST_F(MetaUploads, below_level_23_apply_accepts_lost_parts) {
   TestMetaOptions options;
   options.feature_level = FeatureLevel::twenty_second;
   start(options);

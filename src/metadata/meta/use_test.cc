@@ -142,7 +142,6 @@ TEST_F(Use, of_what_was_there_before_is_counted_beside_writes) {
   older.feature_level = FeatureLevel::second;
   start(older);
   make_bucket("other");
-  EXPECT_EQ(code_of(set_quota(1)), ErrorCode::Unsupported);
   EXPECT_FALSE(count(100));
   std::mt19937 random(7);
   std::map<std::string, std::uint64_t> sizes;
@@ -165,7 +164,6 @@ TEST_F(Use, of_what_was_there_before_is_counted_beside_writes) {
     }
   };
   for (int i = 0; i < 300; ++i) write_something();
-  EXPECT_TRUE(run(service().bucket_uses(0, soon()))->empty());
   ASSERT_TRUE(
       run(service().raise_feature_level(FeatureLevel::second, FeatureLevel::third, soon())));
   int steps = 0;

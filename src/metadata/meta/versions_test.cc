@@ -192,20 +192,5 @@ TEST_F(MetaConcurrentReads, a_version_is_found_while_it_becomes_current) {
   EXPECT_EQ(from_message(answer.object().object())->version_id, wanted);
 }
 
-TEST_F(MetaTest, below_its_feature_level_versioning_is_unsupported_and_null_versions_work) {
-  TestMetaOptions options;
-  options.feature_level = FeatureLevel::seventh;
-  start(options);
-  EXPECT_EQ(code_of(run(service().set_versioning("b", Versioning::enabled, soon()))),
-            ErrorCode::Unsupported);
-  put("k").value();
-  EXPECT_TRUE(run(service().set_tagging("b", "k", "a=b", soon(), "null")).has_value());
-  EXPECT_EQ(code_of(run(service().get_object("b", "k", 0, 0, soon(), std::string(32, 'a')))),
-            ErrorCode::NotFound);
-  EXPECT_EQ(run(service().list_versions({"b"}, soon()))->versions.size(), 1U);
-  EXPECT_FALSE(run(service().delete_versions("b", {{"k", "null"}}, soon()))->at(0).error);
-  EXPECT_EQ(code_of(get("k")), ErrorCode::NotFound);
-}
-
 }  // namespace
 }  // namespace predastore::meta

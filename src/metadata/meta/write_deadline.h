@@ -19,7 +19,7 @@ struct Cause {
   std::string principal{};
   std::string address{};
   std::string request_id{};
-  std::string user_agent{};  // must be empty below feature::kAdaptiveDelivery
+  std::string user_agent{};
 };
 
 // The time until which a write may be executed. Apply refuses a write that comes later, even when

@@ -13,11 +13,6 @@ namespace {
 
 constexpr std::size_t kBucketsAtOnce = 1000;
 
-Error no_documents() {
-  return make_error(ErrorCode::Unsupported,
-                    "bucket settings require feature level 2; finish the cluster upgrade first");
-}
-
 }  // namespace
 
 Task<Result<BucketRecord>> BucketService::create_bucket(BucketRecord bucket,
@@ -29,22 +24,9 @@ Task<Result<BucketRecord>> BucketService::create_bucket(BucketRecord bucket,
 Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket,
                                                              BucketDocuments documents,
                                                              WriteDeadline deadline) {
-  if (!documents.empty()) {
-    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
-    if (!is_known) co_return no_documents();
-  }
-  if (bucket.is_standby) {
-    PREDA_CO_CHECK(co_await require_level(feature::kStandby, "A standby", deadline.at));
-  }
-  if (!bucket.pool.is_default()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline.at));
-  }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
   if (bucket.has_object_lock) bucket.versioning = Versioning::enabled;
-  if (bucket.was_versioned()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kVersioning, "Versioning", deadline.at));
-    bucket.history = Incarnation{env_.random.next_u64() | 1U};
-  }
+  if (bucket.was_versioned()) bucket.history = Incarnation{env_.random.next_u64() | 1U};
   contexts_->forget(bucket.name);
   pb::CreateBucket request;
   *request.mutable_bucket() = to_message(bucket);
@@ -53,7 +35,7 @@ Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket
     document->set_key(std::move(name));
     document->set_value(std::move(value));
   }
-  co_return co_await decoded(submit(std::move(request), std::move(deadline)));
+  return decoded(submit(std::move(request), std::move(deadline)));
 }
 
 Task<Result<void>> BucketService::delete_bucket(std::string bucket, WriteDeadline deadline) {
@@ -93,11 +75,6 @@ Task<Result<BucketPage>> BucketService::bucket_page(BucketQuery wanted, Instant 
     PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
     PREDA_CO_TRY(std::vector<BucketRecord> buckets, records_of(found.buckets()));
     is_last = buckets.size() != step;
-    // A node of an earlier build answers with all there are.
-    std::erase_if(buckets, [&wanted](const BucketRecord& bucket) {
-      return bucket.name <= wanted.after || !bucket.name.starts_with(wanted.prefix) ||
-             (!wanted.region.empty() && bucket.region != wanted.region);
-    });
     if (buckets.empty()) break;
     wanted.after = buckets.back().name;
     std::ranges::move(buckets, std::back_inserter(page.buckets));
@@ -109,16 +86,6 @@ Task<Result<BucketPage>> BucketService::bucket_page(BucketQuery wanted, Instant 
 
 Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions options,
                                                              Instant deadline) {
-  if (options.quota_bytes) {
-    PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
-    if (!is_known)
-      co_return make_error(
-          ErrorCode::Unsupported,
-          "bucket quotas require feature level 3; finish the cluster upgrade first");
-  }
-  if (options.pool) {
-    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
-  }
   contexts_->forget(options.bucket);
   pb::SetBucketOptions request;
   request.set_bucket(options.bucket);
@@ -133,17 +100,15 @@ Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions optio
   }
   request.set_has_quota(options.quota_bytes.has_value());
   request.set_quota_bytes(options.quota_bytes.value_or(0));
-  co_return co_await decoded(submit(std::move(request), deadline));
+  return decoded(submit(std::move(request), deadline));
 }
 
 Task<Result<std::vector<BucketUse>>> BucketService::bucket_uses(std::uint32_t largest,
                                                                 Instant deadline) {
-  std::vector<BucketUse> uses;
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketUsage, deadline));
-  if (!is_known) co_return uses;
   pb::GetBucketUses request;
   request.set_largest(largest);
   PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
+  std::vector<BucketUse> uses;
   for (const pb::NamedUse& named : found.uses()) {
     const pb::BucketUse& use = named.use();
     uses.push_back({named.bucket(), use.objects(), use.object_bytes(), use.part_bytes(),
@@ -156,17 +121,11 @@ Task<Result<std::vector<BucketUse>>> BucketService::bucket_uses(std::uint32_t la
 Task<Result<BucketDocument>> BucketService::get_bucket_document(std::string bucket,
                                                                 std::string name,
                                                                 Instant deadline) {
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline));
-  BucketDocument document;
-  if (!is_known) {
-    PREDA_CO_TRY(const BucketRecord record, co_await get_bucket(std::move(bucket), deadline));
-    document.incarnation = record.incarnation;
-    co_return document;
-  }
   pb::GetBucketDocument request;
   request.set_bucket(std::move(bucket));
   request.set_name(std::move(name));
   PREDA_CO_TRY(auto found, co_await fetch(std::move(request), deadline));
+  BucketDocument document;
   document.incarnation = Incarnation{found.incarnation()};
   document.changes = found.changes();
   if (found.is_set()) document.value = std::move(*found.mutable_value());
@@ -188,8 +147,6 @@ Task<Result<BucketWithDocuments>> BucketService::get_bucket_documents(
 
 Task<Result<void>> BucketService::set_bucket_document(BucketDocumentChange change,
                                                       WriteDeadline deadline) {
-  PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
-  if (!is_known) co_return no_documents();
   pb::SetBucketDocument request;
   request.set_bucket(std::move(change.bucket));
   request.set_name(std::move(change.name));
@@ -197,7 +154,7 @@ Task<Result<void>> BucketService::set_bucket_document(BucketDocumentChange chang
   if (change.value) request.set_value(*std::move(change.value));
   request.set_has_expected(change.expected_changes.has_value());
   request.set_expected(change.expected_changes.value_or(0));
-  co_return co_await submit(std::move(request), std::move(deadline));
+  return submit(std::move(request), std::move(deadline));
 }
 
 }  // namespace predastore::meta

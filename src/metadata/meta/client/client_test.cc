@@ -22,24 +22,19 @@ TEST_F(MetaClient, a_request_needs_only_its_table_row) {
   EXPECT_EQ(code_of(run(service().submit(command, soon()))), ErrorCode::AlreadyExists);
 }
 
-TEST_F(MetaClient, a_command_stays_out_of_the_log_until_the_cluster_has_its_feature) {
+TEST_F(MetaClient, an_operation_is_unsupported_until_the_cluster_has_its_level) {
   TestMetaOptions options;
-  options.feature_level = feature::kBase;
+  options.feature_level = kLowestServedLevel;
   start(options);
-  pb::SetBucketDocument command;
-  command.set_bucket("b");
-  command.set_name("cors");
-  pb::GetBucketDocument lookup;
-  lookup.set_bucket("b");
-  const std::size_t entries = meta_->replica().log.size();
-  EXPECT_EQ(code_of(run(service().submit(command, soon()))), ErrorCode::Unsupported);
-  EXPECT_EQ(code_of(run(service().fetch(lookup, soon()))), ErrorCode::Unsupported);
-  EXPECT_EQ(meta_->replica().log.size(), entries);
+  const auto require = [this] {
+    return run(service().require_level(kBuildFeatureLevel, "Test", soon()));
+  };
+  EXPECT_EQ(code_of(require()), ErrorCode::Unsupported);
+  EXPECT_EQ(service().known_level(), kLowestServedLevel);
 
-  ASSERT_TRUE(
-      run(service().raise_feature_level(feature::kBase, feature::kBucketDocuments, soon())));
-  EXPECT_TRUE(run(service().submit(command, soon())));
-  EXPECT_EQ(run(service().fetch(lookup, soon())).value().changes(), 1U);
+  ASSERT_TRUE(run(service().raise_feature_level(kLowestServedLevel, kBuildFeatureLevel, soon())));
+  EXPECT_TRUE(require());
+  EXPECT_EQ(service().known_level(), kBuildFeatureLevel);
 }
 
 TEST_F(MetaClient, a_change_through_a_proxy_invalidates_the_write_context_for_all_loops) {

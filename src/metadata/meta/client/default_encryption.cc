@@ -23,7 +23,6 @@ Task<Result<void>> BucketService::set_bucket_encryption(std::string bucket,
 }
 
 Task<Result<void>> SettingsService::set_default_encryption(bool is_on, Instant deadline) {
-  PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline));
   std::string value = is_on ? "1" : "";
   PREDA_CO_CHECK(
       co_await put_setting(settings::kEncryptsByDefault.key(), std::move(value), deadline));

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "meta/client/requests.h"
-#include "meta/client/version_ids.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
 
@@ -23,10 +22,6 @@ pb::GetObject get_object_query(const std::string& bucket, const std::string& key
 }
 
 Task<Result<ObjectAndLayouts>> find_object(Client* client, pb::GetObject wanted, Instant deadline) {
-  if (!wanted.version_id().empty()) {
-    PREDA_CO_TRY(*wanted.mutable_version_id(),
-                 co_await version_id_to_send(client, wanted.version_id(), deadline));
-  }
   PREDA_CO_TRY(auto response, co_await client->fetch(std::move(wanted), deadline));
   ObjectAndLayouts found;
   PREDA_CO_TRY(found.record, from_message(response.object()));

@@ -4,13 +4,10 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "meta/client/requests.h"
-#include "meta/client/version_ids.h"
 #include "meta/client/write_contexts.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
-#include "meta/settings.h"
 #include "meta/state/pool_table.h"
-#include "model/checksum.h"
 
 namespace predastore::meta {
 namespace {
@@ -100,20 +97,7 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   co_return context;
 }
 
-Task<Result<void>> ObjectService::request_migration(std::string bucket, Instant deadline) {
-  pb::PutSetting request;
-  request.set_name(settings::kMigrationRequest.key(bucket));
-  request.set_value("1");
-  return submit(std::move(request), deadline);
-}
-
 Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadline deadline) {
-  if (put.record.lock != ObjectLock{}) {
-    PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
-  }
-  if (put.record.encryption.is_encrypted()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
-  }
   put.record.version_id.clear();  // of a copy's source; apply assigns the new one
   const std::string bucket = put.bucket;
   auto answer = co_await submit(put_object_command(std::move(put)), std::move(deadline));
@@ -122,9 +106,6 @@ Task<Result<ObjectRecord>> ObjectService::put_object(PutObject put, WriteDeadlin
 }
 
 Task<Result<ObjectRecord>> ObjectService::insert_version(PutObject put, WriteDeadline deadline) {
-  if (put.record.encryption.is_encrypted()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
-  }
   const std::string bucket = put.bucket;
   pb::InsertVersion request;
   *request.mutable_put() = put_object_command(std::move(put));
@@ -158,24 +139,22 @@ Task<Result<void>> ObjectService::set_tagging(std::string bucket, std::string ke
                                               std::string tagging, WriteDeadline deadline,
                                               std::string version_id) {
   pb::SetTagging request;
-  PREDA_CO_TRY(*request.mutable_version_id(),
-               co_await version_id_to_send(this, std::move(version_id), deadline.at));
+  request.set_version_id(std::move(version_id));
   request.set_bucket(std::move(bucket));
   request.set_key(std::move(key));
   request.set_tagging(std::move(tagging));
-  co_return co_await submit(std::move(request), std::move(deadline));
+  return submit(std::move(request), std::move(deadline));
 }
 
 Task<Result<void>> ObjectService::set_acl(SetObjectAcl change, WriteDeadline deadline) {
   pb::SetObjectAcl request;
-  PREDA_CO_TRY(*request.mutable_version_id(),
-               co_await version_id_to_send(this, std::move(change.version_id), deadline.at));
+  request.set_version_id(std::move(change.version_id));
   request.set_bucket(std::move(change.bucket));
   request.set_key(std::move(change.key));
   request.set_acl(std::move(change.acl));
   request.set_expected_etag(std::move(change.expected_etag));
   request.set_expected_modified_ms(change.expected_modified_ms);
-  co_return co_await submit(std::move(request), std::move(deadline));
+  return submit(std::move(request), std::move(deadline));
 }
 
 Task<Result<void>> ObjectService::rename_object(RenameObject rename, WriteDeadline deadline) {
@@ -185,21 +164,6 @@ Task<Result<void>> ObjectService::rename_object(RenameObject rename, WriteDeadli
 // Ids order uploads of one key by the time they began, and cannot be guessed.
 Task<Result<UploadRecord>> ObjectService::create_upload(UploadRecord upload,
                                                         WriteDeadline deadline) {
-  if (upload.lock != ObjectLock{}) {
-    PREDA_CO_CHECK(co_await require_level(feature::kObjectLock, "Object Lock", deadline.at));
-  }
-  if (upload.encryption.is_encrypted()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kEncryption, "Encryption", deadline.at));
-  }
-  if (upload.checksum_algorithm != ChecksumAlgorithm::none) {
-    const FeatureLevel needed = info_of(upload.checksum_algorithm).feature_level;
-    if (needed > FeatureLevel::first) {
-      PREDA_CO_TRY(const WriteContext context, co_await write_context(upload.bucket, deadline.at));
-      if (context.feature_level < needed)
-        co_return make_error(ErrorCode::Unsupported,
-                             "the checksum algorithm is unsupported until all nodes are upgraded");
-    }
-  }
   const auto now_ms = static_cast<std::uint64_t>(env_.clock.wall_now().time_since_epoch().count());
   Encoder id;
   id.be(now_ms << 16 | (env_.random.next_u64() & 0xFFFF));
@@ -241,11 +205,9 @@ Task<Result<OpenUploads>> ObjectService::open_uploads(std::int64_t old_before_ms
 }
 
 Task<Result<void>> ObjectService::hold_garbage(std::vector<ObjectId> last_ids, Instant deadline) {
-  PREDA_CO_TRY(const bool is_supported, co_await has_reached(feature::kStrictRepair, deadline));
-  if (!is_supported) co_return Result<void>{};
   pb::HoldGarbage request;
   for (const ObjectId& id : last_ids) request.add_object_ids(std::string{as_text(id.span())});
-  co_return co_await submit(std::move(request), deadline);
+  return submit(std::move(request), deadline);
 }
 
 }  // namespace predastore::meta

@@ -15,16 +15,8 @@ void set_cause(pb::Command& command, const Cause& cause);
 
 template <class Response>
 Task<Result<Response>> run_command(Client* client, pb::Command command, WriteDeadline deadline) {
-  if (deadline.incarnation.value() != 0) {
-    PREDA_CO_TRY(const bool is_known,
-                 co_await client->has_reached(feature::kAccessControl, deadline.at));
-    if (is_known) command.set_bucket_incarnation(deadline.incarnation.value());
-  }
-  if (deadline.cause) {
-    PREDA_CO_TRY(const bool is_known,
-                 co_await client->has_reached(feature::kChangeFeed, deadline.at));
-    if (is_known) set_cause(command, *deadline.cause);
-  }
+  command.set_bucket_incarnation(deadline.incarnation.value());
+  if (deadline.cause) set_cause(command, *deadline.cause);
   command.set_import_epoch(deadline.import_epoch.value());
   Result<pb::Answer> answer =
       co_await client->execute_filtered(std::move(command), std::move(deadline));

@@ -10,13 +10,9 @@
 namespace predastore::meta {
 namespace {
 
-Result<ReferencePage> reference_page_of(const pb::LayoutPage& response, NodeId node) {
+Result<ReferencePage> reference_page_of(const pb::LayoutPage& response) {
   ReferencePage page;
   page.next_after = response.next_after();
-  for (const pb::Layout& message : response.layouts()) {
-    PREDA_TRY(const ChunkLayout layout, from_message(message));
-    append_references(layout, node, page.shards);
-  }
   for (const pb::PoolShards& list : response.shards()) {
     PREDA_TRY(const Pool pool, Pool::from_stored(list.pool()));
     Decoder keys{as_bytes(list.keys())};
@@ -53,7 +49,7 @@ Task<Result<ReferencePage>> fetch_references(Client* client, NodeId node, std::s
   request.set_scanned_max(scanned_max);
   request.set_only_shards(true);
   PREDA_CO_TRY(const auto response, co_await client->fetch(std::move(request), deadline));
-  co_return reference_page_of(response, node);
+  co_return reference_page_of(response);
 }
 
 }  // namespace predastore::meta

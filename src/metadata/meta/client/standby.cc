@@ -55,12 +55,10 @@ Task<Result<void>> end_standby(Client* meta, BucketRecord bucket, std::int64_t k
 Task<Result<std::vector<RetainedSummary>>> fetch_retained_summaries(Client* meta,
                                                                     std::string bucket,
                                                                     Instant deadline) {
-  std::vector<RetainedSummary> summaries;
-  PREDA_CO_TRY(const bool is_known, co_await meta->has_reached(feature::kStandby, deadline));
-  if (!is_known) co_return summaries;
   pb::ListRetainedStates query;
   query.set_bucket(std::move(bucket));
   PREDA_CO_TRY(const pb::RetainedStates found, co_await meta->fetch(std::move(query), deadline));
+  std::vector<RetainedSummary> summaries;
   for (const pb::RetainedState& state : found.states()) {
     summaries.push_back({state.bucket(), state.versions(), state.bytes(), state.horizon_ms(),
                          state.rewound_to_ms(), state.is_rewinding(),

@@ -52,9 +52,6 @@ WriteContext in_storage_class(WriteContext context, std::string_view name) {
 // This and set_pool() return only after the write contexts that all nodes cached have expired. An
 // upload or a transition would otherwise give an object its class, but not the class's placement.
 Task<Result<void>> TopologyService::set_storage_class(StorageClassChange change, Instant deadline) {
-  if (change.sets_pool || change.settings.pool) {
-    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
-  }
   pb::SetStorageClass request;
   *request.mutable_settings() = to_message(change.settings);
   request.set_has_pool(change.sets_pool);
@@ -78,7 +75,6 @@ Task<Result<void>> TopologyService::set_pool(PoolChange change, Instant deadline
     message.set_is_automatic(defaults.is_automatic);
     for (const Pool pool : defaults.mirrored) message.add_mirrored(pool.stored());
     if (defaults.bypassed) message.set_bypassed(defaults.bypassed->name());
-    PREDA_CO_CHECK(co_await require_level(feature::kPoolSchemes, "The scheme of a pool", deadline));
   }
   PREDA_CO_CHECK(co_await submit(std::move(request), deadline));
   co_await sleep_for(env_.clock, contexts_->lifetime());

@@ -4,7 +4,6 @@
 #include "base/codec.h"
 #include "meta/bootstrap.h"
 #include "meta/client/requests.h"
-#include "meta/client/version_ids.h"
 #include "meta/client/write_contexts.h"
 #include "meta/service/answers.h"
 #include "meta/state/pool_table.h"
@@ -59,8 +58,7 @@ Task<Result<JobRecord>> TopologyService::set_job_state(JobId id, JobState state,
 
 Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline) {
   pb::MoveParts request;
-  PREDA_CO_TRY(*request.mutable_version_id(),
-               co_await version_id_to_send(this, std::move(move.version_id), deadline));
+  request.set_version_id(std::move(move.version_id));
   request.set_bucket(move.bucket);
   request.set_key(move.key);
   request.set_upload_id(move.upload_id);
@@ -75,17 +73,13 @@ Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline)
   for (const ChunkLayout& layout : move.layouts) *request.add_layouts() = to_message(layout);
   request.set_write_epoch(move.write_epoch.value());
   if (move.class_change) {
-    PREDA_CO_CHECK(co_await require_level(feature::kStorageClasses, "a class change", deadline));
     pb::ClassChange* change = request.mutable_class_change();
     change->set_storage_class(move.class_change->storage_class);
     change->set_expected_etag(move.class_change->expected_etag);
     change->set_expected_modified_ms(move.class_change->expected_modified_ms);
     change->set_lifecycle_generation(move.class_change->lifecycle_generation);
   }
-  if (move.is_relink) {
-    PREDA_CO_CHECK(co_await require_level(feature::kCompleteMoves, "a relink", deadline));
-    request.set_is_relink(true);
-  }
+  request.set_is_relink(move.is_relink);
   Result<void> moved = co_await submit(std::move(request), deadline);
   if (moved) co_return moved;
   co_return contexts_->after_refusal(move.bucket, std::move(moved).error());
@@ -113,7 +107,8 @@ Task<Result<Topology>> TopologyService::topology(Instant deadline) {
   }
   PREDA_CO_TRY(topology.classes, records_of(found.classes()));
   pb::PoolsAnswer pools = found.pools();
-  *pools.mutable_schemes() = found.schemes();  // also sent by older nodes
+  *pools.mutable_schemes() =
+      found.schemes();  // also during an upgrade from a release without pools
   PREDA_CO_TRY(topology.pools, from_message(pools));
   co_return topology;
 }
@@ -147,19 +142,13 @@ Task<Result<void>> TopologyService::set_node_state(NodeId node, NodeState state,
 }
 
 Task<Result<void>> TopologyService::new_ring(RingEpoch from, RingRecord ring, Instant deadline) {
-  if (!ring.pool.is_default()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
-  }
   pb::NewRing request;
   request.set_from(from.value());
   *request.mutable_ring() = to_message(ring);
-  co_return co_await submit(std::move(request), deadline);
+  return submit(std::move(request), deadline);
 }
 
 Task<Result<JobRecord>> TopologyService::change_shape(ShapeChange change, Instant deadline) {
-  if (!change.pool_rings.empty()) {
-    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
-  }
   pb::ChangeShape request;
   request.set_from(change.from.value());
   request.set_departed_count(change.departed_count);
@@ -172,7 +161,7 @@ Task<Result<JobRecord>> TopologyService::change_shape(ShapeChange change, Instan
     added->set_to(static_cast<std::uint32_t>(node.to));
   }
   request.set_staged(std::move(change.staged));
-  co_return co_await decoded(submit(std::move(request), deadline));
+  return decoded(submit(std::move(request), deadline));
 }
 
 Task<Result<void>> TopologyService::drop_ring(RingEpoch epoch, Instant deadline) {
@@ -184,8 +173,7 @@ Task<Result<void>> TopologyService::drop_ring(RingEpoch epoch, Instant deadline)
 Task<Result<void>> TopologyService::raise_feature_level(FeatureLevel from, FeatureLevel to,
                                                         Instant deadline, std::string account_id) {
   pb::RaiseFeatureLevel request;
-  if (to >= feature::kAccessControl && account_id != kDefaultAccountId)
-    request.set_account_id(std::move(account_id));
+  if (account_id != kDefaultAccountId) request.set_account_id(std::move(account_id));
   request.set_from(static_cast<std::uint32_t>(from));
   request.set_to(static_cast<std::uint32_t>(to));
   request.set_build(std::string{build_name()});

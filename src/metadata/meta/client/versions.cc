@@ -1,14 +1,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/reason.h"
 #include "meta/bucket_service.h"
 #include "meta/client/requests.h"
-#include "meta/client/version_ids.h"
 #include "meta/client/write_contexts.h"
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
-#include "meta/state/position.h"
 
 namespace predastore::meta {
 namespace {
@@ -35,75 +32,11 @@ DeleteResult delete_result_from(const pb::DeleteResult& message) {
   return result;
 }
 
-// Below feature::kVersioning, every object is a null version.
-Task<Result<std::vector<DeleteResult>>> delete_null_versions(ObjectService* objects,
-                                                             std::string bucket,
-                                                             std::vector<VersionToDelete> entries,
-                                                             WriteDeadline deadline) {
-  std::vector<DeleteResult> results(entries.size());
-  std::vector<std::string> unconditional;
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const VersionToDelete& entry = entries[i];
-    results[i].version_id = entry.version_id;
-    if (!entry.version_id.empty() && entry.version_id != kNullVersionId) {
-      if (!position::from_id(entry.version_id))
-        results[i].error = make_error(Reason::malformed_version_id);
-    } else if (entry.precondition.if_match) {
-      std::vector<std::string> keys{entry.key};
-      auto deleted =
-          co_await objects->delete_objects(bucket, std::move(keys), entry.precondition, deadline);
-      if (!deleted) results[i].error = std::move(deleted).error();
-    } else {
-      unconditional.push_back(entry.key);
-    }
-  }
-  if (unconditional.empty()) co_return results;
-  Precondition none;
-  PREDA_CO_CHECK(co_await objects->delete_objects(std::move(bucket), std::move(unconditional),
-                                                  std::move(none), std::move(deadline)));
-  co_return results;
-}
-
-Task<Result<VersionPage>> list_null_versions(ObjectService* objects, VersionQuery wanted,
-                                             Instant deadline) {
-  ListQuery list{wanted.bucket, wanted.prefix, wanted.delimiter, wanted.key_marker,
-                 wanted.is_single_key ? 1 : wanted.max_entries};
-  PREDA_CO_TRY(ListPage found, co_await objects->list_objects(std::move(list), deadline));
-  VersionPage page;
-  for (ListedObject& object : found.objects) {
-    if (!wanted.is_single_key || object.key == wanted.prefix)
-      page.versions.push_back({std::move(object.key), std::move(object.record), true});
-  }
-  page.common_prefixes = std::move(found.common_prefixes);
-  page.is_truncated = found.is_truncated && !wanted.is_single_key;
-  if (!page.is_truncated) co_return page;
-  page.next_key_marker = std::move(found.next_start_after);
-  if (!page.versions.empty() && page.versions.back().key == page.next_key_marker)
-    page.next_version_id_marker = kNullVersionId;
-  co_return page;
-}
-
 }  // namespace
-
-Task<Result<std::string>> version_id_to_send(Client* client, std::string version_id,
-                                             Instant deadline) {
-  if (version_id.empty()) co_return version_id;
-  PREDA_CO_TRY(const bool is_supported,
-               co_await client->has_reached(feature::kVersioning, deadline));
-  if (is_supported) co_return version_id;
-  if (version_id == kNullVersionId) co_return std::string{};
-  if (position::from_id(version_id)) co_return make_error(Reason::no_version);
-  co_return make_error(Reason::malformed_version_id);
-}
 
 // Apply may execute only the first entries. Each further command gets as much time as the first.
 Task<Result<std::vector<DeleteResult>>> ObjectService::delete_versions(
     std::string bucket, std::vector<VersionToDelete> entries, WriteDeadline deadline) {
-  PREDA_CO_TRY(const bool is_supported, co_await has_reached(feature::kVersioning, deadline.at));
-  if (!is_supported) {
-    co_return co_await delete_null_versions(this, std::move(bucket), std::move(entries),
-                                            std::move(deadline));
-  }
   const Duration timeout = std::min<Duration>(deadline.at - env_.clock.now(), 1h);  // may be kNever
   std::vector<DeleteResult> results;
   while (results.size() < entries.size()) {
@@ -123,8 +56,6 @@ Task<Result<std::vector<DeleteResult>>> ObjectService::delete_versions(
 }
 
 Task<Result<VersionPage>> ObjectService::list_versions(VersionQuery wanted, Instant deadline) {
-  PREDA_CO_TRY(const bool is_supported, co_await has_reached(feature::kVersioning, deadline));
-  if (!is_supported) co_return co_await list_null_versions(this, std::move(wanted), deadline);
   pb::ListVersions request;
   request.set_bucket(std::move(wanted.bucket));
   request.set_prefix(std::move(wanted.prefix));

@@ -67,8 +67,7 @@ std::optional<RangeDigest> majority_digest(const std::vector<MemberDigest>& memb
 }
 
 bool StateComparison::is_coordinator() const {
-  if (parts_.replica.status().role != raft::ReplicaRole::leader ||
-      parts_.state.feature_level() < feature::kStateComparison)
+  if (parts_.replica.status().role != raft::ReplicaRole::leader || !parts_.state.is_initialised())
     return false;
   const auto votes = [](const raft::MemberStatus& each) { return each.member.is_voter; };
   return std::ranges::count_if(parts_.replica.group().members, votes) > 1;

@@ -71,7 +71,6 @@ class Cluster {
     meta.self = id;
     meta.others = [this] { return relays; };
     meta.bootstrap.emplace();
-    if (has_scrub_) meta.bootstrap->feature_level = feature::kStateComparison;
     for (const NodeId voter : options.voters) {
       NodeRecord record;
       record.node = voter;

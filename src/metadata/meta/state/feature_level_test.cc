@@ -22,23 +22,6 @@ TEST_F(MetaFeatureLevel, a_new_cluster_begins_at_the_level_of_its_build) {
   EXPECT_EQ(context().feature_level, kBuildFeatureLevel);
 }
 
-TEST_F(MetaFeatureLevel, an_upload_names_only_checksums_that_all_nodes_know) {
-  TestMetaOptions older;
-  older.feature_level = FeatureLevel::second;
-  start(older);
-  const auto begin = [&](ChecksumAlgorithm algorithm) {
-    UploadRecord upload;
-    upload.bucket = "b";
-    upload.key = "k";
-    upload.checksum_algorithm = algorithm;
-    return run(service().create_upload(std::move(upload), soon()));
-  };
-  EXPECT_TRUE(begin(ChecksumAlgorithm::sha256));
-  EXPECT_EQ(code_of(begin(ChecksumAlgorithm::xxhash3)), ErrorCode::Unsupported);
-  start({});
-  EXPECT_TRUE(begin(ChecksumAlgorithm::xxhash3));
-}
-
 TEST(FeatureLevelRules, a_level_rises_from_the_current_one_and_never_falls) {
   RawMachine raw;
   raw.initialise();  // as the first builds did, which knew no levels
