@@ -52,16 +52,6 @@ std::string name_of(const pb::AccessRecord& record) {
   return {};
 }
 
-void remove_level_21_fields(pb::AccessRecord& record) {
-  if (record.has_key()) record.mutable_key()->clear_origin();
-  if (record.has_account()) record.mutable_account()->clear_quota_bytes();
-  record.clear_revoked();
-}
-
-void remove_level_22_fields(pb::AccessRecord& record) {
-  if (record.has_entity()) record.mutable_entity()->clear_reenabled_ms();
-}
-
 std::string aws_policy_id(std::string_view name) { return fmt::format("ANPA_{}", name); }
 
 pb::Entity implicit_user(const pb::AccessKey& key,
@@ -79,17 +69,6 @@ pb::Entity implicit_user(const pb::AccessKey& key,
   user.add_attached_policies(aws_policy_id("AmazonS3FullAccess"));
   user.set_is_implicit(true);
   return user;
-}
-
-std::string encode_key_setting(const pb::AccessKey& key) {
-  Encoder encoder;
-  encoder.le(kKeySettingVersion)
-      .le(static_cast<std::uint8_t>(key.is_enabled() ? 1 : 0))
-      .string(key.secret())
-      .le(static_cast<std::uint64_t>(key.created_ms()))
-      .le(static_cast<std::uint64_t>(key.changed_ms()))
-      .string(key.description());
-  return std::move(encoder).take();
 }
 
 std::optional<pb::AccessKey> decode_key_setting(std::string_view id, std::string_view value) {

@@ -29,12 +29,6 @@ std::string token_key_name(std::uint64_t id);
 // Empty for a record of an unknown type.
 std::string name_of(const pb::AccessRecord& record);
 
-// For a standby below feature level 21, which omits records with unknown fields. Clears a record
-// that it must not get. A disabled account keeps its flag, so that its identities are omitted.
-void remove_level_21_fields(pb::AccessRecord& record);
-// Likewise. A disabled user keeps its flag, so that it is omitted with its keys.
-void remove_level_22_fields(pb::AccessRecord& record);
-
 // The id of the managed policy arn:aws:iam::aws:policy/NAME.
 std::string aws_policy_id(std::string_view name);
 
@@ -43,7 +37,6 @@ pb::Entity implicit_user(const pb::AccessKey& key,
                          const std::function<bool(const std::string&)>& exists);
 
 // Below feature level 7, a key is stored as the setting "access_key/ID".
-std::string encode_key_setting(const pb::AccessKey& key);
 std::optional<pb::AccessKey> decode_key_setting(std::string_view id, std::string_view value);
 
 using KeySettings = std::vector<std::pair<std::string, std::string>>;  // ids and values

@@ -1,3 +1,4 @@
+#include "meta/client/requests.h"
 #include "meta/testing/meta_fixture.h"
 
 namespace predastore::meta {
@@ -14,17 +15,25 @@ class Options : public MetaTest {
   Result<void> set_cluster(ClusterOptions options) {
     return run(service().set_cluster_options(options, soon()));
   }
-  Result<void> report(const std::vector<DriveMark>& marks, NodeId node = NodeId{1}) {
-    return run(service().report_drives(node, marks, soon()));
+  // The logs of releases before 0.7.0 contain this command.
+  Result<void> report(const std::vector<pb::DriveMark>& marks) {
+    pb::ReportDrives command;
+    command.set_node(1);
+    for (const pb::DriveMark& each : marks) *command.add_marks() = each;
+    return run(service().submit(std::move(command), soon()));
   }
-  std::vector<DriveMark> marks(NodeId node = NodeId{1}) {
-    return run(service().drive_marks(node, soon())).value();
+  std::vector<pb::StoredDriveMark> marks(NodeId node = NodeId{1}) {
+    pb::GetDriveMarks query;
+    query.set_node(node.value());
+    const pb::DriveMarks found = run(service().fetch(std::move(query), soon())).value();
+    return {found.marks().begin(), found.marks().end()};
   }
-  static DriveMark mark(std::uint8_t drive, std::uint64_t sequence, bool is_reconciled = false) {
-    DriveMark made;
-    made.drive.bytes[0] = static_cast<std::byte>(drive);
-    made.sequence = sequence;
-    made.is_reconciled = is_reconciled;
+  static pb::DriveMark mark(std::uint8_t drive, std::uint64_t sequence,
+                            bool is_reconciled = false) {
+    pb::DriveMark made;
+    made.set_drive(std::string(sizeof(DriveId), static_cast<char>(drive)));
+    made.set_sequence(sequence);
+    made.set_is_reconciled(is_reconciled);
     return made;
   }
 };
@@ -110,10 +119,10 @@ TEST_F(Options, a_mark_of_a_drive_never_goes_back_unless_the_drive_was_reconcile
   ASSERT_TRUE(report({mark(1, 50), mark(2, 7)}));
   ASSERT_TRUE(report({mark(1, 20)}));
   ASSERT_EQ(marks().size(), 2U);
-  EXPECT_EQ(marks()[0].sequence, 50U);
-  EXPECT_EQ(marks()[1].sequence, 7U);
+  EXPECT_EQ(marks()[0].sequence(), 50U);
+  EXPECT_EQ(marks()[1].sequence(), 7U);
   ASSERT_TRUE(report({mark(1, 20, true)}));
-  EXPECT_EQ(marks()[0].sequence, 20U);
+  EXPECT_EQ(marks()[0].sequence(), 20U);
   EXPECT_TRUE(marks(NodeId{2}).empty());
 }
 
@@ -124,7 +133,7 @@ TEST_F(Options, marks_of_drives_that_are_gone_are_bounded) {
   }
   const auto left = marks();
   ASSERT_EQ(left.size(), kDrivesMax);
-  EXPECT_EQ(left.front().drive.bytes[0], std::byte{200 - kDrivesMax});
+  EXPECT_EQ(left.front().drive(), mark(200 - kDrivesMax, 1).drive());
 }
 
 TEST_F(Options, many_layouts_at_one_read_point) {

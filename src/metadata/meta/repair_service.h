@@ -50,12 +50,6 @@ struct LayoutPage {
   std::vector<ChunkLayout> layouts;
   std::string next_after;  // ask from there on; empty: that was all
 };
-// How far a drive was, once.
-struct DriveMark {
-  DriveId drive;
-  std::uint64_t sequence = 0;  // of its highest durable decision
-  bool is_reconciled = false;  // in a report: this is how far it is now, though it was further
-};
 inline constexpr std::size_t kDrivesMax = 64;  // marks kept of one node
 
 // Chunks of one scheme of which some node has so many shards, each on a drive of its own.
@@ -147,11 +141,6 @@ class RepairService : public virtual LayoutReader {
   Task<Result<std::vector<GarbageItem>>> garbage_queue(std::uint32_t max_entries,
                                                        Instant deadline);  // old enough ones only
   Task<Result<void>> garbage_done(std::vector<std::uint64_t> ids, Instant deadline);
-
-  // Marks only grow, but for a drive that was reconciled. At most kDrivesMax are kept of a node,
-  // the latest ones.
-  Task<Result<void>> report_drives(NodeId node, std::vector<DriveMark> marks, Instant deadline);
-  Task<Result<std::vector<DriveMark>>> drive_marks(NodeId node, Instant deadline);
 };
 
 }  // namespace predastore::meta

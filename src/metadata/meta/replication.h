@@ -87,7 +87,7 @@ pb::ReplicationHandover handover_of(const pb::Replication& replication);
 std::string with_handover(std::string document, const pb::ReplicationHandover& handover);
 // Removes the comment. The result has no origins if it is absent or invalid.
 pb::ReplicationHandover take_handover(std::string& document);
-// A source of an older release sends none, and labels its replicas with this incarnation.
+// Rules without a handover get one that names the incarnation of their source.
 void ensure_handover(std::string& document, Incarnation source, bool has_lifecycle);
 
 // All pages of ListReplications.

@@ -212,34 +212,4 @@ Task<Result<void>> RepairService::garbage_done(std::vector<std::uint64_t> ids, I
   co_return co_await submit(std::move(request), deadline);
 }
 
-// ---- drives
-
-Task<Result<void>> RepairService::report_drives(NodeId node, std::vector<DriveMark> marks,
-                                                Instant deadline) {
-  pb::ReportDrives request;
-  request.set_node(node.value());
-  for (const DriveMark& mark : marks) {
-    pb::DriveMark* out = request.add_marks();
-    out->set_drive(std::string{as_text(mark.drive.span())});
-    out->set_sequence(mark.sequence);
-    out->set_is_reconciled(mark.is_reconciled);
-  }
-  return submit(std::move(request), deadline);
-}
-
-Task<Result<std::vector<DriveMark>>> RepairService::drive_marks(NodeId node, Instant deadline) {
-  pb::GetDriveMarks request;
-  request.set_node(node.value());
-  PREDA_CO_TRY(const auto response, co_await fetch(std::move(request), deadline));
-  std::vector<DriveMark> marks;
-  for (const pb::StoredDriveMark& found : response.marks()) {
-    if (found.drive().size() != sizeof(DriveId))
-      co_return make_error(ErrorCode::Corruption, "invalid drive id");
-    DriveMark& mark = marks.emplace_back();
-    mark.drive = DriveId::from(as_bytes(found.drive()));
-    mark.sequence = found.sequence();
-  }
-  co_return marks;
-}
-
 }  // namespace predastore::meta
