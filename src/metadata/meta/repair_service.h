@@ -20,7 +20,7 @@ namespace predastore::meta {
 struct RepairItem {
   ChunkLayout layout;
   std::vector<ShardRole> damaged;  // reported; not known to be lost, and not missing in the layout
-  std::uint64_t report_count = 0;  // grows with every report; 0 below the second feature level
+  std::uint64_t report_count = 0;  // grows with every report
 };
 // Shards to delete: of each layout the stored, not missing places, by its generation. A large entry
 // comes in several items, one after the other is done.
@@ -35,8 +35,7 @@ struct GarbageItem {
 // becomes garbage. `layout.write_epoch` is set from `write_epoch`.
 //
 // The chunk leaves the repair queue when no role is missing and every reported one was written anew
-// or is among `good_roles`, with no report after `reports_seen`. Below the second feature level it
-// leaves when no role is missing, and the last two fields must be empty.
+// or is among `good_roles`, with no report after `reports_seen`.
 struct SwapLayout {
   ChunkLayout layout;
   WriteEpoch write_epoch;
@@ -50,12 +49,6 @@ inline constexpr std::size_t kSwapsMax = 256;  // in one command; part of apply'
 struct LayoutPage {
   std::vector<ChunkLayout> layouts;
   std::string next_after;  // ask from there on; empty: that was all
-};
-// How far a drive was, once.
-struct DriveMark {
-  DriveId drive;
-  std::uint64_t sequence = 0;  // of its highest durable decision
-  bool is_reconciled = false;  // in a report: this is how far it is now, though it was further
 };
 inline constexpr std::size_t kDrivesMax = 64;  // marks kept of one node
 
@@ -97,7 +90,7 @@ struct ClusterState {
   std::uint64_t misplaced_count = 0;      // chunks
   bool is_placement_checked = false;      // that count includes all stored layouts
   Pools pools{};
-  // By pool name. Chunks that were found before feature::kStrictZones may be in any pool.
+  // By pool name. Chunks that were found below feature level 23 may be in any pool.
   std::map<std::string, std::uint64_t> misplaced_by_pool{};
   bool has_strict_zones = false;
 
@@ -141,18 +134,13 @@ class RepairService : public virtual LayoutReader {
                                                            Instant deadline);
   Task<Result<void>> swap_layout(SwapLayout command,
                                  Instant deadline);  // Conflict: generation moved on
-  // One command, with a result for each swap. Requires feature::kBatchedRepair.
+  // One command, with a result for each swap.
   Task<Result<std::vector<Result<void>>>> swap_layouts(std::vector<SwapLayout> swaps,
                                                        Instant deadline);
 
   Task<Result<std::vector<GarbageItem>>> garbage_queue(std::uint32_t max_entries,
                                                        Instant deadline);  // old enough ones only
   Task<Result<void>> garbage_done(std::vector<std::uint64_t> ids, Instant deadline);
-
-  // Marks only grow, but for a drive that was reconciled. At most kDrivesMax are kept of a node,
-  // the latest ones.
-  Task<Result<void>> report_drives(NodeId node, std::vector<DriveMark> marks, Instant deadline);
-  Task<Result<std::vector<DriveMark>>> drive_marks(NodeId node, Instant deadline);
 };
 
 }  // namespace predastore::meta
