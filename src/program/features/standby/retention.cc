@@ -127,12 +127,11 @@ Task<Result<api::PurgedVersions>> purge_retained_versions(const RetainedCall& ca
 
 void attach_standby_retention(Registry& registry, const Host& host, Shared& shared) {
   // These routes reveal and change the objects of every account.
-  constexpr RouteOptions kChanging{.feature = feature::kStandby, .sessions = Sessions::never};
+  constexpr RouteOptions kChanging{.sessions = Sessions::never};
   static constexpr std::array kRoutes{
-      route<list_retained_versions>(
-          api::kListRetained, Audience::nodes, "predastore:GetStandby",
-          "List a page of the retained versions of a bucket.",
-          {.feature = feature::kStandby, .sessions = Sessions::never, .is_read_only = true}),
+      route<list_retained_versions>(api::kListRetained, Audience::nodes, "predastore:GetStandby",
+                                    "List a page of the retained versions of a bucket.",
+                                    {.sessions = Sessions::never, .is_read_only = true}),
       route<restore_retained_versions>(
           api::kRestoreRetained, Audience::operators, "predastore:PromoteStandby",
           "Restore a page of retained versions to another bucket or, after the standby has ended, "

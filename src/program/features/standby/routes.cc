@@ -259,10 +259,8 @@ StandbyResponse stop_standby(const StandbyCall& call) {
 
 std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
   constexpr Audience kOperators = Audience::operators;
-  constexpr RouteOptions kGated{.feature = feature::kStandby};
   // These connect to any address, install the source's keys, or end the protection of the copy.
-  constexpr RouteOptions kCertificate{.feature = feature::kStandby,
-                                      .body_bytes_max = std::size_t{2} << 20,
+  constexpr RouteOptions kCertificate{.body_bytes_max = std::size_t{2} << 20,
                                       .sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<get_standby>(api::kGetStandby, Audience::nodes, "predastore:GetStandby",
@@ -270,39 +268,35 @@ std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
                          {.is_shared = true}),
       route<list_standby_notes>(api::kListStandbyNotes, Audience::nodes, "predastore:GetStandby",
                                 "List up to 1,000 settings and identities that differ from the "
-                                "source's.",
-                                kGated),
+                                "source's."),
       route<list_standby_problems>(api::kListStandbyProblems, Audience::nodes,
                                    "predastore:GetStandby",
-                                   "List the failed and skipped versions of a bucket.", kGated),
+                                   "List the failed and skipped versions of a bucket."),
       route<list_standby_differences>(
           api::kListStandbyDifferences, Audience::nodes, "predastore:GetStandby",
-          "List the differences of the last comparison. Pages are numbered from 0.", kGated),
+          "List the differences of the last comparison. Pages are numbered from 0."),
       route<start_standby>(api::kStartStandby, kOperators, "predastore:StartStandby",
                            "Make this cluster a standby. Repeating the request replaces the "
                            "credentials, and adds buckets.",
                            kCertificate),
       route<set_standby_limits>(api::kSetStandbyLimits, kOperators, "predastore:SetStandbyLimits",
-                                "Limit the rate and concurrency of the standby.", kGated),
+                                "Limit the rate and concurrency of the standby."),
       route<set_standby_retention>(
           api::kSetStandbyRetention, kOperators, "predastore:StartStandby",
           "Change how long deleted versions stay. A shorter period deletes older ones.",
           kCertificate),
       route<pause_standby>(api::kPauseStandby, kOperators, "predastore:ChangeStandby",
-                           "Stop applying the source's changes.", kGated),
+                           "Stop applying the source's changes."),
       route<forget_standby>(
           api::kForgetStandby, kOperators, "predastore:ChangeStandby",
-          "At the source, stop expecting the reports of a standby. Its key stays valid.",
-          {.feature = feature::kHealthReports}),
+          "At the source, stop expecting the reports of a standby. Its key stays valid."),
       route<resume_standby>(api::kResumeStandby, kOperators, "predastore:ChangeStandby",
                             "Follow the source again. After a rewind or an automatic pause, this "
-                            "needs a certificate.",
-                            kGated),
+                            "needs a certificate."),
       route<resync_standby>(api::kResyncStandby, kOperators, "predastore:ChangeStandby",
                             "Follow the source again, and compare all listings.", kCertificate),
       route<verify_standby>(api::kVerifyStandby, kOperators, "predastore:VerifyStandby",
-                            "Start a comparison with the source. It replaces the previous one.",
-                            kGated),
+                            "Start a comparison with the source. It replaces the previous one."),
       route<rewind_standby>(
           api::kRewindStandby, kOperators, "predastore:PromoteStandby",
           "Return the copy to an earlier time. The request has ended when the state is `paused`.",
@@ -313,7 +307,7 @@ std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
                              kCertificate),
       route<demote_standby>(api::kDemoteStandby, kOperators, "predastore:PromoteStandby",
                             "At the source, reject all writes, so that a promotion loses none.",
-                            {.feature = feature::kSwitchover, .sessions = Sessions::never}),
+                            {.sessions = Sessions::never}),
       route<stop_standby>(api::kStopStandby, kOperators, "predastore:PromoteStandby",
                           "End the standby, and keep its objects. The request has ended when the "
                           "state is `stopped`.",

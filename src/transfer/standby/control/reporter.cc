@@ -77,7 +77,7 @@ Task<Result<void>> Reporter::run_once() {
   copy::SourceOptions options = kReportOptions;
   options.relay = sender_.relay();
   PREDA_CO_TRY(origin_, make_origin(env_, snapshot.spec->source, options));
-  // The follower reports an unreachable source, and an older source rejects the request.
+  // The follower reports an unreachable source.
   const Result<void> sent = co_await send_report(env_.clock, meta_, *origin_, snapshot, condition);
   origin_.reset();
   reported_ = condition;

@@ -285,7 +285,7 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
   // The successor's last report may have been lost.
   if (snapshot.demotion && source.overview)
     (void)co_await forget_contact(&local.meta, source.overview->cluster.id, local.deadline());
-  // An older source rejects the report.
+  // The periodic reports follow if this one fails.
   if (!snapshot.spec && source.overview) (void)co_await report_start(&local, &spec);
   co_return Result<void>{};
 }

@@ -104,7 +104,7 @@ Task<Result<void>> Follower::poll() {
   PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
   PREDA_CO_TRY(diverged_before_ms_,
                co_await meta::kDivergedBeforeMs.get(mirror.meta, mirror.deadline()));
-  // A leader of an older build does not reset this when it undoes a rewind.
+  // An earlier release may have left this set when it undid a rewind.
   MirrorStore documents{mirror};
   PREDA_CO_CHECK(co_await documents.put_if_changed(access::kRewoundTo.key(), ""));
   // An earlier follower may have created a bucket without storing its progress.
@@ -152,7 +152,7 @@ Task<Result<void>> Follower::await_overview() {
   for (;;) {
     const Result<void> fetched = co_await fetch_overview();
     if (fetched || fetched.error().code != ErrorCode::Unavailable || buckets_.empty() ||
-        !context_.sender.has_orders_to_hold() || context_.now() >= deadline)
+        !context_.sender.has_running_orders() || context_.now() >= deadline)
       co_return fetched;
     context_.sender.hold_from(context_.now());
     requested_at_.reset();

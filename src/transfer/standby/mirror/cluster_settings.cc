@@ -33,7 +33,7 @@ Task<MirrorNotes> note_missing_key(const MirrorContext* context) {
   co_return notes;
 }
 
-// For a source that is not known to encrypt.
+// For a source that is not known to encrypt. The history of an earlier release can have "unknown".
 Task<Result<MirrorNotes>> note_unknown_encryption(const MirrorContext* context) {
   MirrorStore documents{*context};
   Store store{context->meta};
@@ -54,9 +54,7 @@ Task<Result<MirrorNotes>> note_unknown_encryption(const MirrorContext* context) 
 Task<Result<void>> record_cluster_settings(MirrorContext context, const Overview* overview,
                                            MirrorTimes times) {
   NamedValues values;
-  values[kEncryptsValue] = "unknown";
-  if (const auto encrypts = overview->cluster.encrypts)
-    values[kEncryptsValue] = *encrypts ? "1" : "0";
+  values[kEncryptsValue] = overview->cluster.encrypts.value_or(false) ? "1" : "0";
   MirrorStore store{context};
   co_return co_await store.record(kClusterHistory, std::move(values), times);
 }

@@ -261,8 +261,6 @@ Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overvi
     source_ = std::move(known);
   }
   PREDA_CO_TRY(const auto local, co_await context_.identities.latest(context_.deadline()));
-  if (std::exchange(installed_level_, local->feature_level()) != local->feature_level())
-    installed_generation_ = 0;
   if (local->generation() == installed_generation_) co_return Result<void>{};
   const MirrorNotes none;
   PREDA_CO_TRY(installed_generation_,

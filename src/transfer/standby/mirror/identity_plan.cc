@@ -118,15 +118,6 @@ std::string describe_revocation(const meta::pb::AccessKey& key, const AccessReco
   return {};
 }
 
-// Older nodes would let a person's keys work forever, and could not unseal a client secret.
-void remove_single_sign_on(AccessRecord& record) {
-  if (record.entity().has_person() || !record.key().origin().session().user().empty())
-    record.Clear();
-  if (!record.has_entity()) return;
-  record.mutable_entity()->clear_sso_group();
-  record.mutable_entity()->clear_sign_on();
-}
-
 bool differs_only_in_sign_in_time(AccessRecord record, const AccessRecord& other) {
   if (!record.entity().has_person()) return false;
   meta::pb::Person& person = *record.mutable_entity()->mutable_person();
@@ -154,16 +145,6 @@ class MirroringPlanner {
     for (const auto& [name, value] : source) {
       if (name == access_records::kOptions) continue;
       AccessRecord record = source_record(source, name);
-      if (local_.feature_level() < feature::kFinalRevocation) {
-        if (record.has_revoked()) continue;
-        access_records::remove_level_21_fields(record);
-        if (record.account().is_disabled()) record.Clear();
-      }
-      if (local_.feature_level() < feature::kAdministration) {
-        access_records::remove_level_22_fields(record);
-        if (record.entity().is_disabled()) record.Clear();
-      }
-      if (local_.feature_level() < feature::kSingleSignOn) remove_single_sign_on(record);
       if (is_well_formed(record))
         records.push_back(std::move(record));
       else
@@ -309,7 +290,7 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
   if (first.account().public_access_block().empty())
     first.mutable_account()->set_public_access_block(
         source_record(source, first_name).account().public_access_block());
-  if (first.account().quota_bytes() == 0 && local.feature_level() >= feature::kAccountLimits)
+  if (first.account().quota_bytes() == 0)
     first.mutable_account()->set_quota_bytes(
         source_record(source, first_name).account().quota_bytes());
   write(first);

@@ -95,8 +95,7 @@ class IdentityMirror {
   MirrorContext context_;
   bool follows_identities_;
   OriginIdentities source_;
-  FeatureLevel installed_level_ = feature::kBase;  // a higher level installs more fields
-  std::uint64_t installed_generation_ = 0;         // the local one; 0 while an update is incomplete
+  std::uint64_t installed_generation_ = 0;  // the local one; 0 while an update is incomplete
   std::map<std::string, std::string> recorded_digests_;  // by history
   std::string cluster_;                                  // as last followed
   Instant retry_at_{};                                   // of master keys that are missing

@@ -166,38 +166,6 @@ TEST_F(Mirror, a_disabled_user_stays_so_after_a_rewind_and_the_promotion) {
   EXPECT_TRUE(may(alice, "s3:GetObject"));
 }
 
-TEST_F(Mirror, an_older_standby_gets_the_keys_of_a_disabled_user_as_disabled) {
-  auto transport = std::make_unique<DirectTransport>(clock_, source_meta_.service(), responses_);
-  transport->omitted_parameter = "user-states";
-  Origin older{clock_, std::move(transport)};
-  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
-  const TestKey bob = run(source_.add_user("bob", allow_policy("*")));
-  for (const bool is_enabled : {true, false, true}) {
-    change_source(set_alice_enabled(is_enabled));
-    advance(2s);
-    const Overview seen = overview();
-    run(identities_.update(&older, &seen, {seen.requested_ms, 0})).value();
-    EXPECT_EQ(local()->find("key/" + alice.id)->key().is_enabled(), is_enabled);
-    EXPECT_TRUE(local()->find("key/" + bob.id)->key().is_enabled());
-  }
-}
-
-class MirrorAtLevel21 : public Mirror {
- protected:
-  MirrorAtLevel21() : Mirror(FeatureLevel::twenty_first) {}
-};
-
-TEST_F(MirrorAtLevel21, omits_a_user_only_while_it_is_disabled) {
-  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
-  for (const bool is_enabled : {true, false, true}) {
-    change_source(set_alice_enabled(is_enabled));
-    follow();
-    EXPECT_EQ(local()->find("key/" + alice.id) != nullptr, is_enabled);
-    EXPECT_EQ(may(alice, "s3:GetObject"), is_enabled);
-  }
-  EXPECT_EQ(change(set_alice_enabled(false)).error().code, ErrorCode::Unsupported);
-}
-
 TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_promotion) {
   const TestKey tenant = run(source_.add_account(kMirroredTenant));
   const std::int64_t before_ms = follow();
@@ -226,29 +194,6 @@ TEST_F(Mirror, a_local_root_key_is_disabled_only_with_the_secret_that_the_source
   follow();
   EXPECT_TRUE(local()->find("key/" + leaked.id)->key().is_enabled());
   EXPECT_TRUE(noted().empty());
-}
-
-TEST_F(Mirror, an_older_standby_gets_keys_without_new_fields) {
-  run(source_.keys().remove(run(source_.add_user("alice", "")).id, soon())).value();
-  change_source([](access::Transaction& txn) {
-    txn.set_key_origin({});
-    meta::pb::AccessKey key = access::generate_key().value();
-    key.set_account(kTestAccount);
-    EXPECT_TRUE(access::create_key(txn, key).value()->key().has_origin());
-    return access::set_account_limits(txn, kTestAccount, {.quota_bytes = 1});
-  });
-  const auto body = run(s3::origin::answer(&source_meta_.service(),
-                                           {{s3::origin::kSelector, "identities"}}, true, soon()));
-  const auto page = parse_identity_page(body.value()).value();
-  int key_count = 0;
-  for (const auto& [name, value] : page.records) {
-    meta::pb::AccessRecord record;
-    ASSERT_TRUE(record.ParseFromString(value));
-    EXPECT_FALSE(record.has_revoked() || record.key().has_origin() ||
-                 record.account().quota_bytes() > 0);
-    if (record.has_key()) ++key_count;
-  }
-  EXPECT_EQ(key_count, 1);
 }
 
 TEST_F(Mirror, a_local_identity_cannot_depend_on_the_source) {
@@ -428,18 +373,6 @@ TEST_F(Mirror, the_source_cannot_use_up_a_limit) {
     return {};
   }));
   EXPECT_EQ(local()->list("account/").size(), 1001u);
-}
-
-TEST_F(Mirror, a_standby_key_requires_the_feature_level) {
-  for (const FeatureLevel level : {feature::kChangeFeed, feature::kStandby}) {
-    const auto state = std::make_shared<access::AccessState>(*local());
-    state->set_version(level, 1);
-    access::Transaction txn{state, clock_.wall_now(), env_.random};
-    meta::pb::AccessKey key = access::generate_key().value();
-    key.set_account(kTestAccount);
-    key.set_policy(allow_policy("predastore:ReadForStandby"));
-    EXPECT_EQ(access::create_key(txn, key).has_value(), level == feature::kStandby);
-  }
 }
 
 }  // namespace

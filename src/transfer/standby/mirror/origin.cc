@@ -27,6 +27,7 @@ constexpr std::size_t kWatchRequestsMax = 8;
 OriginQuery origin_query(const char* part) { return {{s3::origin::kSelector, part}}; }
 
 Task<Result<IdentityPage>> fetch_identity_page(OriginTransport* transport, OriginQuery query) {
+  // Without these, a source of 0.7.0 omits fields of the records.
   query["origins"] = "1";
   query["user-states"] = "1";
   PREDA_CO_TRY(const std::string body, co_await transport->send(std::move(query)));

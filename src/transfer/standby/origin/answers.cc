@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "access/bucket/withheld.h"
@@ -173,7 +172,7 @@ class Answer {
     IdentityPage page{.generation = found.generation(), .is_last = true};
     for (const pb::Pair& row : found.rows()) {
       if (row.key().starts_with(meta::access_records::kAccounts))
-        page.records.emplace_back(row.key(), encode_identity(row.value()));
+        page.records.emplace_back(row.key(), to_base64(as_bytes(row.value())));
     }
     co_return encode_json(page);
   }
@@ -190,14 +189,11 @@ class Answer {
       request.set_after(query_["after"]);
       PREDA_CO_TRY(found, co_await meta_.fetch(std::move(request), deadline_));
     }
-    if (!query_.contains("user-states")) {
-      PREDA_CO_CHECK(co_await disable_keys_of_disabled_users(&found));
-    }
     IdentityPage page{.generation = found.generation(), .is_last = !found.is_truncated()};
     for (pb::Pair& row : *found.mutable_rows()) {
       // These keys could forge any session, and each cluster issues its own.
       if (row.key().starts_with(meta::access_records::kTokenKeys)) row.clear_value();
-      page.records.emplace_back(row.key(), encode_identity(row.value()));
+      page.records.emplace_back(row.key(), to_base64(as_bytes(row.value())));
     }
     co_return encode_json(page);
   }
@@ -222,53 +218,6 @@ class Answer {
   }
 
  private:
-  // Standbys that know feature level 21 send `origins`, and from level 22 also `user-states`.
-  std::string encode_identity(std::string value) const {
-    if (pb::AccessRecord record; !query_.contains("user-states") && record.ParseFromString(value)) {
-      meta::access_records::remove_level_22_fields(record);
-      if (!query_.contains("origins")) meta::access_records::remove_level_21_fields(record);
-      value = record.SerializeAsString();
-    }
-    return to_base64(as_bytes(value));
-  }
-
-  // The rewind of an older standby restores a user, but not a key that was disabled later.
-  Task<Result<void>> disable_keys_of_disabled_users(pb::AccessPage* page) {
-    std::optional<std::set<std::string>> users;
-    for (pb::Pair& row : *page->mutable_rows()) {
-      pb::AccessRecord record;
-      if (!record.ParseFromString(row.value())) continue;
-      // The changes do not include the user's keys, so the standby must list everything again.
-      if (query_.contains("since") &&
-          (record.entity().is_disabled() || record.entity().reenabled_ms() != 0))
-        page->set_is_truncated(true);
-      if (record.key().user().empty()) continue;
-      if (!users) {
-        PREDA_CO_TRY(users, co_await fetch_disabled_users());
-      }
-      if (!users->contains(record.key().user())) continue;
-      record.mutable_key()->set_is_enabled(false);
-      row.set_value(record.SerializeAsString());
-    }
-    co_return Result<void>{};
-  }
-
-  Task<Result<std::set<std::string>>> fetch_disabled_users() {
-    std::set<std::string> ids;
-    pb::ListAccess request;
-    request.set_after(std::string{meta::access_records::kind_name(pb::Entity::USER)});
-    for (;;) {
-      PREDA_CO_TRY(const pb::AccessPage found, co_await meta_.fetch(request, deadline_));
-      for (const pb::Pair& row : found.rows()) {
-        pb::AccessRecord record;
-        if (record.ParseFromString(row.value()) && record.entity().is_disabled())
-          ids.insert(record.entity().id());
-        request.set_after(row.key());
-      }
-      if (!found.is_truncated()) co_return ids;
-    }
-  }
-
   Task<Result<std::string>> setting(std::string name) {
     return standby::fetch_setting_text(&meta_, std::move(name), deadline_);
   }

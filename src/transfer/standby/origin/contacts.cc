@@ -47,10 +47,6 @@ Task<Result<void>> record_contact(meta::Client* meta, std::string report, Instan
   if (!decode_json<Report>(report, next) || !is_valid(next))
     co_return make_error(ErrorCode::InvalidArgument, "The report is malformed.");
   next.contact_ms = meta->wall_now().time_since_epoch().count();
-  // An older node would reject the next reports.
-  PREDA_CO_TRY(const bool is_upgraded,
-               co_await meta->has_reached(feature::kHealthReports, deadline));
-  if (!is_upgraded) co_return Result<void>{};
 
   meta::pb::ListSettings query;
   query.set_prefix(kContacts.key());

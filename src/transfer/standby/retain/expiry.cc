@@ -65,10 +65,8 @@ Task<Result<void>> trim_changes(Clock* clock, meta::MetaService* meta,
   if (summaries->empty()) co_return Result<void>{};
   const Instant deadline = clock->now() + kExpiryTimeout;
   Store store{*meta};
-  PREDA_CO_TRY(const bool has_index,
-               co_await meta->has_reached(feature::kConsistentPromotion, deadline));
   PREDA_CO_TRY(const auto spec, co_await store.spec(deadline));
-  if (!has_index || !spec) co_return Result<void>{};
+  if (!spec) co_return Result<void>{};
   PREDA_CO_TRY(const State state, co_await store.state(deadline));
   PREDA_CO_TRY(const Store::Buckets buckets, co_await store.buckets(deadline));
   for (const meta::RetainedSummary& summary : *summaries) {

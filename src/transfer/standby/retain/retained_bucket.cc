@@ -69,8 +69,6 @@ Task<Result<RetainedBucket::Outcomes>> RetainedBucket::rewind_attributes(Version
 }
 
 Task<Result<void>> RetainedBucket::mark_diverged(std::int64_t after_ms) {
-  PREDA_CO_TRY(const bool can_mark, co_await meta_.has_reached(feature::kTimeline, deadline()));
-  if (!can_mark) co_return Result<void>{};
   meta::pb::MoveRetained command;
   command.set_marks_diverged(true);
   meta::pb::ListRetained query;

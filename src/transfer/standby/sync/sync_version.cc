@@ -451,12 +451,6 @@ class VersionPair {
 
   Task<Result<void>> follow_attributes() {
     meta::MetaService& metadata = scope_.local().meta;
-    PREDA_CO_TRY(const bool has_history,
-                 co_await metadata.has_reached(feature::kConsistentPromotion, scope_.deadline()));
-    if (!has_history) {
-      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
-      co_return Result<void>{};
-    }
     meta::pb::FollowAttributes command;
     command.set_bucket(name_.bucket);
     command.set_key(name_.key);
@@ -467,10 +461,7 @@ class VersionPair {
                                             : std::max(sync.after_ms + 1, now_ms()));
     state.set_tagging(tagging_in(details().headers));
     *state.mutable_lock() = meta::to_message(details().lock);
-    PREDA_CO_TRY(const bool has_class,
-                 co_await metadata.has_reached(feature::kFollowedTransitions, scope_.deadline()));
-    if (has_class && is_transitioned())
-      command.set_storage_class(storage_class_of(details().headers));
+    if (is_transitioned()) command.set_storage_class(storage_class_of(details().headers));
     co_return co_await metadata.submit(std::move(command), scope_.write_deadline());
   }
 

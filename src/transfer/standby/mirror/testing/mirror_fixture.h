@@ -13,15 +13,12 @@ class DirectTransport final : public OriginTransport {
       : clock_(clock), source_(source), responses_(responses) {}
 
   Task<Result<std::string>> send(std::map<std::string, std::string> query) override {
-    query.erase(omitted_parameter);
     PREDA_CO_TRY(std::string body,
                  co_await s3::origin::answer(&source_, std::move(query), true, clock_.now() + 10s));
     responses_.push_back(body);
     co_return body;
   }
   void stop() override {}
-
-  std::string omitted_parameter;
 
  private:
   Clock& clock_;
@@ -32,7 +29,7 @@ class DirectTransport final : public OriginTransport {
 // The fixture's own cluster is the standby.
 class Mirror : public access::AccessFixture {
  protected:
-  explicit Mirror(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {
+  Mirror() {
     run(source_meta_.open());
     context_.bucket_rs = [] { return RsConfig{2, 1}; };
   }
