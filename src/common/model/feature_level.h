@@ -36,7 +36,8 @@ enum class FeatureLevel : std::uint32_t {
   twenty_fourth = 24,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_fourth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel =
+    FeatureLevel::twenty_fourth;  // the highest known
 // That of the previous release. Below it, a node only takes part in the upgrade.
 inline constexpr FeatureLevel kLowestServedLevel = FeatureLevel::twenty_third;
 

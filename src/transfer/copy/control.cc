@@ -46,11 +46,6 @@ Task<Result<void>> validate_directories(ControlContext context, SourceSpec* sour
   DirectorySpec spec = *source->directories;
   PREDA_CO_CHECK(normalize_paths(spec.paths));
   PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
-  if (state.feature_level < feature::kDirectoryImport)
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("an import from directories requires feature level {}; see "
-                                     "`predastore cluster set --upgrade`",
-                                     static_cast<std::uint32_t>(feature::kDirectoryImport)));
   for (const NodeRecord& node : state.nodes) {
     const bool is_default =
         spec.node.empty() && node.node == context.sources->default_directory_node();

@@ -27,9 +27,9 @@ struct SourceSpec {
   std::string access_key_id{};
   std::string secret_access_key{};
   std::string session_token{};
-  std::string ca_pem{};                        // empty: the system's CAs
-  bool is_virtual_hosted = false;              // from feature::kImportMarks on
-  std::optional<DirectorySpec> directories{};  // from feature::kDirectoryImport on
+  std::string ca_pem{};  // empty: the system's CAs
+  bool is_virtual_hosted = false;
+  std::optional<DirectorySpec> directories{};
   friend bool operator==(const SourceSpec&, const SourceSpec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(SourceSpec, (),
@@ -107,7 +107,7 @@ struct PassCounts {
   std::uint64_t skipped = 0;
   std::uint64_t failed = 0;
   std::uint64_t gone = 0;    // listed, but deleted at the source before their copy
-  std::uint64_t held = 0;    // only from a leader with a RemovalBudget; also counted as failed
+  std::uint64_t held = 0;    // only in a pass of an earlier release; also counted as failed
   Amount marked{};           // deleted at the source, and still here
   std::uint64_t hidden = 0;  // objects behind delete markers that are newer than the import
 

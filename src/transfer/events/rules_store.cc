@@ -29,9 +29,6 @@ Task<Result<void>> resolve_targets(meta::Client& meta, std::span<Rule> rules, In
   std::map<std::string, std::optional<Target>> targets;
   for (Rule& rule : rules) {
     if (!rule.has_minio_arn()) continue;
-    PREDA_CO_TRY(const bool is_supported,
-                 co_await meta.has_reached(feature::kMinioTargets, deadline));
-    if (!is_supported) break;
     const std::array names{rule.target, qualified_name(rule.target, rule.target_type)};
     for (const std::string& name : names) {
       if (!targets.contains(name) && check_target_name(name)) {
@@ -59,10 +56,7 @@ Task<Result<void>> store_rules(meta::Client& meta, RulesChange change,
     compiled.set_kinds(rule.kinds);
     compiled.set_prefix(rule.decoded_filter.prefix);
     compiled.set_suffix(rule.decoded_filter.suffix);
-    if (!rule.has_wildcards()) continue;
-    PREDA_CO_CHECK(co_await meta.require_level(feature::kAdaptiveDelivery,
-                                               "a wildcard inside a filter", deadline.at));
-    compiled.set_has_wildcards(true);
+    if (rule.has_wildcards()) compiled.set_has_wildcards(true);
   }
   for (const std::string& name : change.tested_targets) command.add_tested_targets(name);
   PREDA_CO_CHECK(co_await meta.submit(std::move(command), std::move(deadline)));

@@ -36,9 +36,8 @@ struct Target {
   std::string client_cert_pem{};
   std::string client_key_pem{};
 
-  std::uint32_t batch = 1;                     // records in one request to a webhook
-  std::vector<std::uint32_t> skip_statuses{};  // besides 413, these reject an event permanently
-  // From feature::kAdaptiveDelivery.
+  std::uint32_t batch = 1;                         // records in one request to a webhook
+  std::vector<std::uint32_t> skip_statuses{};      // besides 413, these reject an event permanently
   std::optional<std::uint32_t> concurrency{};      // the most messages in flight
   std::optional<std::uint32_t> timeout_seconds{};  // for the acknowledgement of a message
 

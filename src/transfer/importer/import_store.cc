@@ -120,24 +120,6 @@ Task<Result<void>> ImportStore::end(BucketRecord bucket, ImportProgress progress
   co_return co_await meta_.submit(std::move(command), copy::import_deadline(fenced, deadline));
 }
 
-// The new epoch ends the leader's turn, and its next turn loads the progress again.
-Task<Result<void>> ImportStore::disable_legacy_removals(Instant deadline) {
-  PREDA_CO_TRY(const bool is_upgraded, co_await meta_.has_reached(feature::kImportMarks, deadline));
-  if (is_upgraded) co_return Result<void>{};
-  PREDA_CO_TRY(const std::vector<BucketImport> imports, co_await list(deadline));
-  for (const BucketImport& each : imports) {
-    if (!each.spec || each.spec->follows_emptied || each.progress.removals.has_shrunk) continue;
-    PREDA_CO_TRY(const BucketRecord current, co_await meta_.get_bucket(each.bucket, deadline));
-    PREDA_CO_TRY(const BucketRecord fenced, co_await copy::advance_epoch(meta_, current, deadline));
-    PREDA_CO_TRY(auto stored, co_await find(each.bucket, deadline));
-    if (!stored) continue;
-    stored->progress.removals = {};
-    const std::vector<copy::Difference> none;
-    PREDA_CO_CHECK(co_await save(fenced, stored->progress, none, deadline));
-  }
-  co_return Result<void>{};
-}
-
 // Order of writes: the pages, then the progress that counts them. After a crash in between, the
 // next save replaces the pages that are not counted.
 Task<Result<std::uint32_t>> ImportStore::save(BucketRecord bucket, ImportProgress progress,

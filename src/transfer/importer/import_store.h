@@ -40,9 +40,6 @@ class ImportStore {
   Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline,
                          std::vector<copy::Difference> added = {});
 
-  // Keeps a leader of an older release from removing versions; see RemovalBudget.
-  Task<Result<void>> disable_legacy_removals(Instant deadline);
-
   // For the job. Fails like end() if the import epoch has changed.
   // Stores `added` after the first `progress.difference_pages` pages, and deletes later pages.
   // Returns the new number of pages.

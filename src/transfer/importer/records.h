@@ -18,7 +18,6 @@ struct FinishRequest {
   bool accepts_differences = false;
   bool checks_versions = true;  // false: compares only the listings
   bool is_dry_run = false;      // never opens the bucket
-  // From feature::kImportMarks on.
   bool accepts_deletes = false;
   bool keeps_deleted = false;
   bool accepts_lost_settings = false;
@@ -45,7 +44,6 @@ struct ImportSpec {
   bool follows_emptied = false;              // every finish request accepts the deletes
   std::vector<std::string> unlisted_keys{};  // readable at the source, but not in its listings
   FinishRequest finish{};
-  // From feature::kImportMarks on.
   RemovalRequest removal{};
   bool wants_all_buckets = false;  // the operator imports the whole source
   bool is_conversion = false;      // a VolumeConversion copies the bucket, instead of the job
@@ -54,14 +52,6 @@ struct ImportSpec {
 BOOST_DESCRIBE_STRUCT(ImportSpec, (),
                       (source, source_bucket, checks_etags, follows_emptied, unlisted_keys, finish,
                        removal, wants_all_buckets, is_conversion))
-
-// A leader of a release before feature::kImportMarks removes versions while it catches up, within
-// this budget. These values represent a permanently exhausted budget.
-struct RemovalBudget {
-  std::uint64_t remaining = 0;
-  bool has_shrunk = true;
-};
-BOOST_DESCRIBE_STRUCT(RemovalBudget, (), (remaining, has_shrunk))
 
 // Written by the job. It outlives the import, until the bucket is deleted or imported again.
 struct ImportProgress {
@@ -87,7 +77,6 @@ struct ImportProgress {
   copy::Amount marked{};         // by the last walk over the whole bucket
   std::uint64_t removal_id = 0;  // of the last RemovalRequest that has ended
   std::string removal_error{};   // why it did not remove all that it accepted
-  RemovalBudget removals{};
   std::uint64_t bytes_copied = 0;
   std::uint64_t bytes_per_second = 0;        // read from the source in the last seconds
   std::vector<copy::Difference> problems{};  // the first skipped or failed versions of a pass
@@ -114,7 +103,7 @@ BOOST_DESCRIBE_STRUCT(ImportProgress, (),
                        source_versions, source_bytes, versions_copied, versions_removed,
                        bytes_copied, bytes_per_second, problems, error, running_finish_id,
                        finish_id, finish_error, is_relisting, difference_count, difference_pages,
-                       applied_settings, removals, bytes_removed, marked, removal_id, removal_error,
+                       applied_settings, bytes_removed, marked, removal_id, removal_error,
                        accepted_settings, cutover_limit, lacks_consent))
 
 // What the cutover does with the marked versions.

@@ -32,11 +32,6 @@ TEST(MarkedVersions, need_consent_above_one_percent_of_the_versions_or_the_bytes
   }
 }
 
-TEST(MarkedVersions, an_older_leader_finds_its_removal_budget_spent) {
-  EXPECT_NE(encode_json(ImportProgress{}).find(R"("removals":{"remaining":0,"has_shrunk":true})"),
-            std::string::npos);
-}
-
 TEST(ImportTasks, a_worker_runs_only_the_actions_of_an_import) {
   using copy::Action;
   for (const Action action : {Action::copy, Action::remove, Action::mark, Action::check})

@@ -16,12 +16,8 @@ void attach_import(Registry& registry, const Host& host, Shared& shared) {
         shared.key_service, host.options.has_room, copy::make_pull_runner(importer::select_task),
         &directories};
   };
-  auto& store = registry.create<importer::ImportStore>(host.meta);
-  auto& worker =
-      registry.create<copy::Worker>(store_of(host), "import-worker", [&host, &store, &directories] {
-        directories.sweep();
-        return store.disable_legacy_removals(host.env.clock.now() + 2s);
-      });
+  auto& worker = registry.create<copy::Worker>(store_of(host), "import-worker",
+                                               [&directories] { directories.sweep(); });
   auto& sources = registry.create<copy::SourceLeases>(host.env);
   auto& context = registry.create<copy::ControlContext>(host.env, host.meta, shared.key_service,
                                                         &host.identities, &sources);

@@ -72,8 +72,7 @@ ImportRoutes import_iam_routes() {
                                 "Import the users, groups, service accounts and policies of a "
                                 "MinIO IAM export or of its drives. Existing "
                                 "identities are never changed.",
-                                {.feature = feature::kImport,
-                                 .body_bytes_max = importer::kArchiveMaxBytes / 3 * 4 + 4096,
+                                {.body_bytes_max = importer::kArchiveMaxBytes / 3 * 4 + 4096,
                                  .sessions = Sessions::never}),
   };
   return kRoutes;

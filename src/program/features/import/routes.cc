@@ -74,8 +74,7 @@ Task<Result<api::ImportList>> list_imports(const ImportCall& call) {
                co_await meta::settings::kImportRate.get(call.meta, call.deadline()));
   PREDA_CO_TRY(const auto requests,
                co_await meta::settings::kImportRequests.get(call.meta, call.deadline()));
-  PREDA_CO_TRY(list.supports_all_buckets,
-               co_await call.meta.has_reached(feature::kImportMarks, call.deadline()));
+  list.supports_all_buckets = true;
   list.state = import_state_name(overview.state);
   list.limits = {rate.value_or(0), requests.value_or(kImportRequestsDefault)};
   std::size_t problems_left = kListedImportProblemsMax;
@@ -227,26 +226,24 @@ api::BucketImport import_body(const importer::BucketImport& import) {
 }
 
 ImportRoutes import_routes() {
-  constexpr RouteOptions kGated{.feature = feature::kImport};
   // These open the bucket, with the source's policy.
-  constexpr RouteOptions kEnding{.feature = feature::kImport, .sessions = Sessions::never};
+  constexpr RouteOptions kEnding{.sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<list_imports>(api::kListImports, Audience::nodes, "predastore:ListImports",
                           "List the imports of buckets. The list has at most 200 problems.",
-                          {.feature = feature::kImport, .is_shared = true}),
+                          {.is_shared = true}),
       route<set_import_limits>(api::kSetImportLimits, Audience::operators,
                                "predastore:SetImportLimits",
-                               "Limit the rate and concurrency of all imports.", kGated),
+                               "Limit the rate and concurrency of all imports."),
       route<change_imports>(
           api::kChangeImports, Audience::operators, "predastore:ChangeImports",
           "Pause, resume or wake all imports. Resuming also restarts a stopped job. Waking ends "
-          "the long pauses between the passes over an idle source.",
-          kGated),
+          "the long pauses between the passes over an idle source."),
       route<get_import>(api::kGetImport, Audience::nodes, "predastore:GetImport",
-                        "Show the import of a bucket.", kGated),
+                        "Show the import of a bucket."),
       route<get_import_differences>(
           api::kGetImportDifferences, Audience::nodes, "predastore:GetImport",
-          "List the differences of the last comparison. Pages are numbered from 0.", kGated),
+          "List the differences of the last comparison. Pages are numbered from 0."),
       route<finish_bucket_import>(
           api::kFinishImport, Audience::operators, "predastore:FinishImport",
           "Request the last pass and the comparison of an import. The request has ended when "
@@ -256,7 +253,7 @@ ImportRoutes import_routes() {
                                    "predastore:FinishImport",
                                    "Remove the versions that the source has deleted so far. The "
                                    "request has ended when `removal_pending` is false.",
-                                   {.feature = feature::kImportMarks, .sessions = Sessions::never}),
+                                   {.sessions = Sessions::never}),
       route<cancel_bucket_import>(
           api::kCancelImport, Audience::operators, "predastore:CancelImport",
           "Cancel an import. The bucket keeps its objects and accepts writes.", kEnding),

@@ -146,13 +146,10 @@ copy::SourceSpec import_source_spec(const api::ImportSource& source) {
 ImportRoutes import_source_routes() {
   // They make the nodes connect to any address or read any directory, and an import copies the
   // source's bucket policy.
-  constexpr RouteOptions kStart{.feature = feature::kImport,
-                                .body_bytes_max = std::size_t{4} << 20,
+  constexpr RouteOptions kStart{.body_bytes_max = std::size_t{4} << 20,
                                 .sessions = Sessions::never};
-  constexpr RouteOptions kPlan{.feature = kStart.feature,
-                               .body_bytes_max = kStart.body_bytes_max,
-                               .sessions = kStart.sessions,
-                               .is_read_only = true};
+  constexpr RouteOptions kPlan{
+      .body_bytes_max = kStart.body_bytes_max, .sessions = kStart.sessions, .is_read_only = true};
   static constexpr std::array kRoutes{
       route<list_importable_buckets>(api::kListSourceBuckets, Audience::operators,
                                      "predastore:PlanImport", "List the buckets of a source.",

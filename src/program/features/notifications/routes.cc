@@ -17,7 +17,6 @@
 #include "events/target_checks.h"
 #include "features/notifications/discard.h"
 #include "features/notifications/health.h"
-#include "features/notifications/startup.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
 #include "replication/push/target_probe.h"
@@ -258,33 +257,28 @@ Task<Result<api::BucketNotifications>> get_bucket_notifications(const TargetCall
 
 std::span<const admin::FeatureRoute<TargetTests>> target_routes() {
   using Row = admin::FeatureRoute<TargetTests>;
-  constexpr RouteOptions kGated{.feature = feature::kChangeFeed};
   static constexpr std::array kRoutes{
       route<list_targets>(api::kListTargets, Audience::nodes, "predastore:ListTargets",
                           "List the targets and the event backlogs of all buckets.",
-                          {.feature = feature::kChangeFeed, .is_shared = true}),
+                          {.is_shared = true}),
       // A new address receives the events of other accounts.
       route<set_target>(api::kSetTarget, Audience::operators, "predastore:SetTarget",
                         "Add or change a target. Unless `signing_secret` is present, "
                         "a new webhook gets a generated one.",
-                        {.feature = feature::kChangeFeed,
-                         .body_bytes_max = 1024 * 1024,
-                         .sessions = Sessions::root}),
+                        {.body_bytes_max = 1024 * 1024, .sessions = Sessions::root}),
       route<test_target>(api::kTestTarget, Audience::operators, "predastore:TestTarget",
-                         "Send a test message from this node. Also returns 200 if that fails.",
-                         kGated),
+                         "Send a test message from this node. Also returns 200 if that fails."),
       Row{route<remove_target>(api::kRemoveTarget, Audience::operators, "predastore:RemoveTarget",
                                "Remove a target. Without `force`, returns 409 while it has rules "
-                               "or pending events.",
-                               kGated)},
+                               "or pending events.")},
       Row{route<discard_events>(api::kDiscardEvents, Audience::operators,
                                 "predastore:DiscardEvents",
-                                "Discard pending events of a target. They count as lost.", kGated)},
+                                "Discard pending events of a target. They count as lost.")},
       route<get_bucket_notifications>(
           api::kGetBucketNotifications, Audience::operators, "predastore:Browse",
           "Show the usable targets and the backlogs of a bucket. A session needs "
           "s3:GetBucketNotification.",
-          {.feature = feature::kChangeFeed, .sessions = Sessions::handler}),
+          {.sessions = Sessions::handler}),
   };
   return kRoutes;
 }
@@ -298,7 +292,6 @@ void attach_targets(Registry& registry, const Host& host) {
   registry.on(Event::draining, [&tests] {
     for (const auto& sink : tests.sinks) sink->stop();
   });
-  attach_deferred_targets(registry, host);
 }
 
 }  // namespace predastore::features

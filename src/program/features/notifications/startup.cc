@@ -9,77 +9,6 @@ namespace predastore::features {
 namespace {
 
 constexpr Duration kMinioTargetTimeout = 3s;
-constexpr cluster::Advice kDeferredAdvice{
-    "notifications_deferred",
-    "Upgrade all nodes, and then raise the feature level. After that, a downgrade is impossible.",
-    "cluster set --upgrade now"};
-
-FeatureLevel level_of_variables(const api::TargetSettings& settings) {
-  const bool is_webhook = settings.url.value_or("").starts_with("http");
-  return is_webhook ? feature::kChangeFeed : feature::kMinioTargets;
-}
-
-class DeferredTargets final : public PeriodicTask {
- public:
-  explicit DeferredTargets(const Host& host)
-      : PeriodicTask(host.env.clock, {"declared targets", 1s, true}), host_(host) {}
-
-  Task<Result<FeatureHealth>> check(Instant /*deadline*/) const {
-    FeatureHealth health;
-    if (is_deferred_)
-      health.findings.push_back(
-          {{.advice = &kDeferredAdvice},
-           "the declared notifications wait for the upgrade, so their targets get no events yet"});
-    co_return health;
-  }
-
- private:
-  FeatureLevel required_level() const {
-    FeatureLevel level = feature::kChangeFeed;
-    if (const api::Manifest* declared = host_.options.config.startup.minio.webhooks.get()) {
-      for (const auto& entry : *declared->targets)
-        level = std::max(level, level_of_variables(entry.second));
-    }
-    return level;
-  }
-
-  Task<Result<void>> run_once() override {
-    const Instant deadline = host_.env.clock.now() + kMinioTargetTimeout;
-    PREDA_CO_TRY(const bool is_supported,
-                 co_await host_.meta.has_reached(required_level(), deadline));
-    if (!is_supported) {
-      is_deferred_ = true;
-      co_return Result<void>{};
-    }
-    if (is_deferred_) {
-      PREDA_CO_CHECK(co_await store(deadline));
-      is_deferred_ = false;
-    }
-    stop();
-    co_return Result<void>{};
-  }
-
-  Task<Result<void>> store(Instant deadline) {
-    const node::Config& config = host_.options.config;
-    PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
-    if (config.startup.minio.webhooks != nullptr) {
-      PREDA_CO_CHECK(co_await store_minio_targets(host_.env, &host_.meta, state, &config.startup));
-    }
-    if (config.startup.manifest == nullptr) co_return Result<void>{};
-    admin::DeclaredNotifications declared{host_.env, host_.meta, config.region, state,
-                                          state->first_account().id};
-    const auto manifest = config.startup.current_manifest();
-    Result<void> stored = co_await declared.plan(*manifest);
-    if (stored) stored = co_await declared.store();
-    if (stored || stored.error().code != ErrorCode::InvalidArgument) co_return stored;
-    telemetry::log_error("failed to apply the declared notifications",
-                         {{"error", stored.error().detail}});
-    co_return Result<void>{};
-  }
-
-  const Host& host_;
-  bool is_deferred_ = false;
-};
 
 // Earlier releases ignored the variables for NATS, and advised adding a JetStream target instead.
 // Plain NATS, the default of the variables, would lose its events while the stream is unavailable.
@@ -102,8 +31,6 @@ Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsServ
                                       bool is_file_unread) {
   const Instant deadline = env.clock.now() + kMinioTargetTimeout;
   PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
-  PREDA_CO_CHECK(
-      co_await meta.require_level(level_of_variables(settings), "this target", deadline));
   admin::TargetPlan plan{env, meta};
   PREDA_CO_CHECK(co_await plan.load(deadline));
   const auto type_of = [&plan](const std::string& each) {
@@ -146,27 +73,11 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
     Result<void> stored =
         co_await store_minio_target(env, *meta, *state, name, entry.second, is_file_unread);
     if (stored) continue;
-    if (stored.error().code == ErrorCode::Unsupported) {
-      telemetry::log_warn("deferred a target from MinIO variables until the upgrade has finished",
-                          {{"target", name}});
-    } else if (admin::is_transient(stored.error())) {
-      co_return stored;
-    } else {
-      telemetry::log_error("failed to store a target from MinIO variables",
-                           {{"target", name}, {"error", stored.error().detail}});
-    }
+    if (admin::is_transient(stored.error())) co_return stored;
+    telemetry::log_error("failed to store a target from MinIO variables",
+                         {{"target", name}, {"error", stored.error().detail}});
   }
   co_return Result<void>{};
-}
-
-void attach_deferred_targets(Registry& registry, const Host& host) {
-  const node::StartupOptions& startup = host.options.config.startup;
-  if (startup.minio.webhooks != nullptr ||
-      (startup.manifest != nullptr && admin::declares_notifications(*startup.manifest))) {
-    auto& targets = registry.create<DeferredTargets>(host);
-    registry.task(targets);
-    registry.health({"declared targets", std::bind_front(&DeferredTargets::check, &targets)});
-  }
 }
 
 }  // namespace predastore::features

@@ -11,8 +11,4 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
                                        access::AccessStatePtr state,
                                        const node::StartupOptions* startup);
 
-// A node that starts during an upgrade stores these targets, and the notification settings of its
-// apply file, when the feature level has risen.
-void attach_deferred_targets(Registry& registry, const Host& host);
-
 }  // namespace predastore::features

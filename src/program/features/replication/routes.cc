@@ -329,26 +329,24 @@ Task<Result<Response>> verify_replication(const ReplicationCall& call,
 }
 
 std::span<const admin::FeatureRoute<ReplicationRoutes>> replication_routes() {
-  constexpr RouteOptions kGated{.feature = feature::kReplication};
   static constexpr std::array kRoutes{
       route<list_replication>(api::kListReplication, Audience::nodes, "predastore:ListReplication",
                               "Show the replication destinations of all buckets.",
-                              {.feature = feature::kReplication, .is_shared = true}),
+                              {.is_shared = true}),
       route<set_replication_rate>(api::kSetReplicationRate, Audience::operators,
-                                  "predastore:SetReplicationRate", "Limit the rate of replication.",
-                                  kGated),
+                                  "predastore:SetReplicationRate",
+                                  "Limit the rate of replication."),
       route<get_replication>(
           api::kGetReplication, Audience::nodes, "predastore:Browse",
           "Show the destinations of a bucket and the objects that were not replicated. A session "
           "needs predastore:ListReplication, or sees less with s3:GetReplicationConfiguration.",
-          {.feature = feature::kReplication, .sessions = Sessions::handler}),
+          {.sessions = Sessions::handler}),
       route<change_replication>(api::kChangeReplication, Audience::operators,
                                 "predastore:ChangeReplication",
-                                "Pause, resume or retry the replication of a bucket.", kGated),
-      route<verify_replication>(api::kVerifyReplication, Audience::operators,
-                                "predastore:VerifyReplication",
-                                "Compare one page of a bucket's objects with their replicas.",
-                                {.feature = feature::kReplication, .is_read_only = true}),
+                                "Pause, resume or retry the replication of a bucket."),
+      route<verify_replication>(
+          api::kVerifyReplication, Audience::operators, "predastore:VerifyReplication",
+          "Compare one page of a bucket's objects with their replicas.", {.is_read_only = true}),
   };
   return kRoutes;
 }

@@ -15,13 +15,13 @@ enum class Action : std::uint8_t {
   unknown,  // a name that this release cannot decode; the task fails
   copy,
   remove,   // if the source confirms that the version is gone
-  mark,     // only requests that confirmation; from feature::kImportMarks on
+  mark,     // only requests that confirmation
   check,    // compares, and updates tags and lock
   sync,     // standby: gives a version the state that the source has now
   verify,   // standby: compares, and changes nothing; conversion: reads the copy back
   send,     // replication
   recheck,  // replication: after a request may have arrived late
-  forward,  // Source::forward(), from feature::kResumedCopies on
+  forward,  // Source::forward()
 };
 constexpr std::array<std::string_view, 10> json_names(Action /*tag*/) {
   return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck", "forward"};

@@ -49,14 +49,10 @@ Task<Result<void>> OrderSender::refresh(std::uint64_t bytes_per_second,
   const Instant deadline = env_.clock.now() + kPoolCallTimeout;
   bytes_per_second_ = bytes_per_second;
   requests_max_ = requests_max;
-  PREDA_CO_TRY(can_all_nodes_mark_,
-               co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
-  PREDA_CO_TRY(can_all_nodes_hold_,
-               co_await parts_.meta.has_reached(feature::kResumedCopies, deadline));
   const std::set<NodeId> up = co_await parts_.nodes.up(deadline);
   for (jobs::WorkerPool& pool : pools_) pool.set_nodes(up);
   // Replication retries its items separately, and must not abandon a write in flight.
-  if (can_all_nodes_hold_ && parts_.message != rpc::MessageType::push_order) routes_.set_nodes(up);
+  if (parts_.message != rpc::MessageType::push_order) routes_.set_nodes(up);
   co_await routes_.recheck();
   co_return Result<void>{};
 }
@@ -71,9 +67,6 @@ std::size_t OrderSender::slot_count() const {
 
 Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   jobs::WorkerPool::Request request{.is_cancelled = &caller->is_cancelled};
-  const auto marks = [](const VersionTask& task) { return task.action == Action::mark; };
-  if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
-    request.required = parts_.self;
   if (const auto& directories = order->context.source.directories)
     request.required = NodeId{directories->node_id};
   request.avoids = [this, order](NodeId node) {

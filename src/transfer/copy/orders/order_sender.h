@@ -52,8 +52,7 @@ class OrderSender {
   // From this time on, orders that can write are held (OrderScope::wait_while_held), or kNever.
   void hold_from(Instant time) { held_from_ = time; }
   const Instant& held_from() const { return held_from_; }
-  // Whether orders are running, and all nodes can hold them.
-  bool has_orders_to_hold() const { return can_all_nodes_hold_ && !running_.empty(); }
+  bool has_running_orders() const { return !running_.empty(); }
 
   // Waits until a node can take another order, and reserves it. The order must have its context.
   // The only error is Cancelled.
@@ -72,8 +71,6 @@ class OrderSender {
   Parts parts_;
   std::uint64_t bytes_per_second_ = 0;
   std::uint32_t requests_max_ = kDefaultRequestsPerNode;
-  bool can_all_nodes_mark_ = false;
-  bool can_all_nodes_hold_ = false;
   Instant held_from_ = kNever;
   SourceRoutes routes_;
   std::deque<jobs::WorkerPool> pools_;     // by lane

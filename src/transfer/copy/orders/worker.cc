@@ -275,7 +275,7 @@ Task<Result<void>> Worker::run_once() {
     auto sweep = [worker = loops_[i].worker.get()] { return worker->sweep(); };
     co_await call_on(loops_[i].executor, std::move(sweep));
   }
-  if (upkeep_) (void)co_await upkeep_();  // the next run continues after a failure
+  if (upkeep_) upkeep_();
   co_return Result<void>{};
 }
 

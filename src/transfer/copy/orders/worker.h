@@ -18,9 +18,9 @@ class LoopWorker;
 // Used on the home loop.
 class Worker final : public PeriodicTask {
  public:
-  using Upkeep = std::function<Task<Result<void>>()>;
+  using Upkeep = std::function<void()>;
 
-  // `name` is a literal. `upkeep` runs every 30 s, and a shutdown waits for it.
+  // `name` is a literal. `upkeep` runs every 30 s.
   Worker(const LocalStore& home, std::string_view name, Upkeep upkeep = {});
   ~Worker() override;
 

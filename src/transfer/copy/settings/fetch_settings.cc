@@ -159,10 +159,7 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
 
   translate_settings(translation);
   PREDA_CO_CHECK(co_await translate_notification_rules(&target.meta, &translation, deadline));
-  PREDA_CO_TRY(const bool may_strip_slashes,
-               co_await target.meta.has_reached(feature::kMinioProfile, deadline));
-  if (translation.is_minio && may_strip_slashes)
-    translation.result.documents.try_emplace(access::kStripSlashesDocument);
+  if (translation.is_minio) translation.result.documents.try_emplace(access::kStripSlashesDocument);
   PREDA_CO_CHECK(co_await resolve_default_master_key(target.keys, &translation, deadline));
   co_return std::move(translation.result);
 }

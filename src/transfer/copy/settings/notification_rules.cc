@@ -103,21 +103,12 @@ Task<Result<void>> translate_notification_rules(meta::Client* metadata,
                                                 Instant deadline) {
   std::vector<events::Rule> rules = parse_source_rules(*translation);
   if (rules.empty()) co_return Result<void>{};
-  PREDA_CO_TRY(const bool is_supported,
-               co_await metadata->has_reached(feature::kChangeFeed, deadline));
-  if (!is_supported) {
-    translation->lose(kNotificationSetting, "not imported: finish the cluster's upgrade first");
-    co_return Result<void>{};
-  }
-  PREDA_CO_TRY(const bool supports_wildcards,
-               co_await metadata->has_reached(feature::kAdaptiveDelivery, deadline));
   PREDA_CO_CHECK(co_await events::resolve_targets(*metadata, rules, deadline));
   std::vector<events::Rule> kept;
   for (events::Rule& rule : rules) {
     PREDA_CO_TRY(const auto target,
                  co_await events::fetch_rule_target(*metadata, rule.target, deadline));
-    std::string problem = rule_target_problem(rule, target, *translation);
-    if (rule.has_wildcards() && !supports_wildcards) problem = "finish the cluster's upgrade first";
+    const std::string problem = rule_target_problem(rule, target, *translation);
     if (problem.empty())
       kept.push_back(std::move(rule));
     else

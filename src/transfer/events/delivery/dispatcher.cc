@@ -81,10 +81,6 @@ Task<Result<void>> Dispatcher::run_once() {
   needs_scan_ = false;
   latest_scan_ = now;  // the next run repeats a failed scan
   PREDA_CO_TRY(const auto list, co_await fetch_feeds_(now + kMetadataTimeout));
-  if (!list.feeds().empty()) {
-    PREDA_CO_TRY(can_set_aside_,
-                 co_await meta_.has_reached(feature::kAdaptiveDelivery, now + kMetadataTimeout));
-  }
   earliest_scan_ = now + std::max(kScanPauseMin, list.feeds_size() * kScanPausePerFeed);
   latest_scan_ = now + kIdleScanInterval;
   if (!is_stopping()) reconcile(list);
@@ -116,7 +112,6 @@ void Dispatcher::reconcile(const meta::pb::FeedList& list) {
     if (is_new) subscriber = std::make_shared<Subscriber>(env_.clock, meta_, sender, id.second);
     const bool must_wait = previous != nullptr && previous->stream() == listed.stream();
     subscriber->wait_for(must_wait ? previous->stored : nullptr);
-    if (can_set_aside_) subscriber->enable_setting_aside();
     subscriber->observe(*listed.feed, *listed.stored);
     if (is_new) tasks_.spawn(run_shared(subscriber));
     // Nothing reports a changed target or an ended subscription, so a backlog is polled.

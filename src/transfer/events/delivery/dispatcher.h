@@ -48,7 +48,6 @@ class Dispatcher final : public PeriodicTask {
   std::map<SubscriptionId, std::shared_ptr<Subscriber>> subscribers_;
   std::map<std::string, std::shared_ptr<TargetSender>> senders_;
   bool is_active_ = false;
-  bool can_set_aside_ = false;
   bool needs_scan_ = true;
   Instant earliest_scan_{};
   Instant latest_scan_{};

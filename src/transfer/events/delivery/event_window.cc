@@ -21,7 +21,7 @@ void EventWindow::add(meta::pb::FeedPage page) {
   for (meta::pb::Change& change : *page.mutable_changes()) {
     const std::uint64_t sequence = change.sequence();
     if (sequence < read_position_) continue;
-    const Event* oldest = sets_aside_ && has_failures() ? oldest_of(change.key()) : nullptr;
+    const Event* oldest = has_failures() ? oldest_of(change.key()) : nullptr;
     if ((oldest != nullptr && oldest->has_failed) || parked_.contains(change.key())) {
       parked_[change.key()].push_back(sequence);
       continue;
@@ -108,7 +108,7 @@ void EventWindow::fail(const Batch& batch, Instant now) {
     if (!std::exchange(event->has_failed, true)) ++failed_count_;
     event->retry_at = now + event->backoff.next();
     delayed_.emplace(event->retry_at, change->sequence());
-    if (sets_aside_) park_behind(*change);
+    park_behind(*change);
   }
 }
 
@@ -132,7 +132,7 @@ void EventWindow::reset_backoff() {
 // applied: those of a former leader, or those that timed out.
 meta::pb::AdvanceFeed EventWindow::progress(bool is_last) const {
   meta::pb::AdvanceFeed command;
-  command.set_sets_aside(sets_aside_);
+  command.set_sets_aside(true);
   command.set_cursor(std::min(cursor(is_last), stored_cursor_ + meta::kFeedStepRows));
   std::uint64_t count = 0;
   for (const auto& [sequence, outcome] : settled_) {
@@ -140,14 +140,13 @@ meta::pb::AdvanceFeed EventWindow::progress(bool is_last) const {
     if (sequence >= command.cursor()) break;
     if (outcome == Outcome::rejected)
       command.add_rejected(sequence);
-    else if (sets_aside_)
+    else
       command.add_delivered(sequence);
   }
   return command;
 }
 
 void EventWindow::on_stored(const meta::pb::AdvanceFeed& progress) {
-  if (!progress.sets_aside()) return drop_below(progress.cursor());
   observe_cursor(progress.cursor());
   for (const std::uint64_t sequence : progress.delivered()) settled_.erase(sequence);
   for (const std::uint64_t sequence : progress.rejected()) settled_.erase(sequence);
@@ -164,7 +163,7 @@ std::uint64_t EventWindow::cursor(bool is_last) const {
   const auto oldest = events_.lower_bound(stored_cursor_);
   if (oldest == events_.end()) return std::max(read_position_, stored_cursor_);
   const bool is_held = is_last || has_failures() || settled_.size() >= 2 * meta::kFeedStepRows;
-  if (!sets_aside_ || !is_held || settled_.empty()) return oldest->first;
+  if (!is_held || settled_.empty()) return oldest->first;
   return std::max(oldest->first, settled_.rbegin()->first + 1);
 }
 

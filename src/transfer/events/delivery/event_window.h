@@ -29,9 +29,6 @@ class EventWindow {
   // The events of one message. They stay valid until the batch is returned.
   using Batch = std::vector<const meta::pb::Change*>;
 
-  // From feature::kAdaptiveDelivery. Until then, a failing event holds the stored cursor.
-  void enable_setting_aside() { sets_aside_ = true; }
-
   // The page starts at or before read_position().
   void add(meta::pb::FeedPage page);
   // No event below `sequence` is pending: after progress, an overflow or an operator's command.
@@ -119,7 +116,6 @@ class EventWindow {
   std::size_t size_bytes_ = 0;
   std::size_t failed_count_ = 0;
   bool probes_oldest_ = false;
-  bool sets_aside_ = false;
 };
 
 }  // namespace predastore::notify

@@ -25,6 +25,17 @@ class EventWindowTest : public ::testing::Test {
     page.set_next(next_);
     window_.add(page);
   }
+  void reload(std::size_t count_max) {
+    const EventWindow::Reload planned = window_.plan_reload(count_max);
+    meta::pb::FeedPage page;
+    for (const std::uint64_t sequence : planned.sequences) {
+      meta::pb::Change& change = *page.add_changes();
+      change.set_sequence(sequence);
+      change.set_kind(static_cast<std::uint32_t>(meta::ChangeKind::put));
+      change.set_key(planned.key);
+    }
+    window_.add(planned, page);
+  }
   static Numbers numbers(const EventWindow::Batch& batch) {
     Numbers all;
     for (const auto* change : batch) all.push_back(change->sequence());
@@ -35,22 +46,21 @@ class EventWindowTest : public ::testing::Test {
   std::uint64_t next_ = 1;
 };
 
-TEST_F(EventWindowTest, a_failing_event_holds_its_key_and_the_cursor_but_no_other_key) {
+TEST_F(EventWindowTest, a_failing_event_holds_its_key_but_no_other_key) {
   read("abab");
   window_.fail(window_.take_unsent(1), Instant{});
   window_.acknowledge(window_.take_unsent(9));
   window_.acknowledge(window_.take_unsent(9));
-  EXPECT_EQ(window_.size(), 2U);
+  EXPECT_EQ(window_.size(), 1U);
   EXPECT_FALSE(window_.has_unsent());
-  EXPECT_EQ(window_.cursor(), 1U);
+  EXPECT_FALSE(window_.needs_reload());
   window_.release_retries(window_.next_retry());
   window_.acknowledge(window_.take_retry());
-  EXPECT_EQ(window_.cursor(), 3U);
+  EXPECT_TRUE(window_.needs_reload());
   EXPECT_FALSE(window_.has_failures());
 }
 
 TEST_F(EventWindowTest, progress_passes_a_failing_key_whose_later_events_are_parked) {
-  window_.enable_setting_aside();
   read("aab");
   window_.fail(window_.take_unsent(1), Instant{});
   window_.acknowledge(window_.take_unsent(9));
@@ -71,7 +81,6 @@ TEST_F(EventWindowTest, progress_passes_a_failing_key_whose_later_events_are_par
 }
 
 TEST_F(EventWindowTest, only_the_last_progress_passes_an_event_in_flight) {
-  window_.enable_setting_aside();
   read("ab");
   window_.take_unsent(1);
   window_.acknowledge(window_.take_unsent(1));
@@ -111,7 +120,7 @@ TEST_F(EventWindowTest, random_outcomes_keep_the_order_of_each_key) {
   fakes::TestRandom random{1};
   std::map<std::uint64_t, char> pending;
   std::vector<EventWindow::Batch> in_flight;
-  for (int step = 0; step < 5000 || window_.size() > 0; ++step) {
+  for (int step = 0; step < 5000 || !window_.is_empty(); ++step) {
     ASSERT_LT(step, 20'000);
     const Instant now{step * 1s};
     if (step < 5000 && random.below(3) == 0)
@@ -120,6 +129,7 @@ TEST_F(EventWindowTest, random_outcomes_keep_the_order_of_each_key) {
       window_.drop_below(std::min(next_, window_.cursor() + random.below(4)));
       pending.erase(pending.begin(), pending.lower_bound(window_.stored_cursor()));
     }
+    if (window_.needs_reload()) reload(3);
     window_.release_retries(now);
     const auto taken = window_.has_due_retry() ? window_.take_retry() : window_.take_unsent(2);
     for (const auto* change : taken) {
@@ -137,7 +147,7 @@ TEST_F(EventWindowTest, random_outcomes_keep_the_order_of_each_key) {
       window_.acknowledge(in_flight.back());
     }
     in_flight.pop_back();
-    ASSERT_EQ(window_.cursor(), pending.empty() ? next_ : pending.begin()->first);
+    ASSERT_TRUE(pending.empty() || !window_.is_empty());
   }
   EXPECT_TRUE(pending.empty());
   EXPECT_EQ(window_.size_bytes(), 0U);

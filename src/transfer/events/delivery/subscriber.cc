@@ -104,7 +104,6 @@ void Subscriber::observe_progress(const meta::pb::Feed& feed,
   const bool has_backlog = meta::backlog_of(stored) > 0;
   window_.drop_below(has_backlog ? meta::backlog_start_of(stored) : feed.next());
   window_.observe_cursor(stored.pending_count() > 0 ? stored.cursor() : feed.next());
-  if (stored.aside_count() > 0) enable_setting_aside();
   if (has_backlog || budgeted_bytes_ > 0) outbox_->changed.notify_all();
 }
 
@@ -117,8 +116,6 @@ void Subscriber::wait_for(const meta::pb::Subscription* predecessor) {
 void Subscriber::on_feed_change() {
   if (!std::exchange(has_feed_changed_, true)) outbox_->changed.notify_all();
 }
-
-void Subscriber::enable_setting_aside() { window_.enable_setting_aside(); }
 
 void Subscriber::update_budget() {
   std::size_t& total_bytes = sender_->budget().window_bytes;

@@ -22,7 +22,6 @@ class Subscriber {
   // Not null: no event is read until this subscription of a deleted bucket has ended.
   void wait_for(const meta::pb::Subscription* predecessor);
   void on_feed_change();
-  void enable_setting_aside();
 
  private:
   void observe_progress(const meta::pb::Feed& feed, const meta::pb::Subscription& stored);

@@ -100,15 +100,6 @@ Task<Result<BucketImport>> require_running_import(copy::ControlContext context,
       fmt::format("the import of bucket {} has ended; see `predastore import status`", bucket));
 }
 
-Task<Result<void>> require_import_marks(copy::ControlContext context, const char* instead) {
-  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
-  if (state.feature_level >= feature::kImportMarks) co_return Result<void>{};
-  co_return make_error(ErrorCode::Conflict,
-                       fmt::format("this option requires feature level {}; see `predastore cluster "
-                                   "set --upgrade`. Until then, {}",
-                                   static_cast<std::uint32_t>(feature::kImportMarks), instead));
-}
-
 Task<Result<void>> pause_imports(copy::ControlContext context) {
   PREDA_CO_CHECK(co_await require_active_import(context));
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
@@ -126,9 +117,6 @@ Task<Result<void>> resume_imports(copy::ControlContext context) {
 }
 
 Task<Result<void>> wake_imports(copy::ControlContext context) {
-  PREDA_CO_TRY(const bool may_back_off,
-               co_await context.meta.has_reached(feature::kImportMarks, context.deadline()));
-  if (!may_back_off) co_return Result<void>{};
   const std::uint64_t value = context.env.random.next_u64();
   co_return co_await meta::settings::kImportWakeUp.put(context.meta, value, context.deadline());
 }
@@ -156,12 +144,6 @@ Task<Result<void>> run_import_job(copy::ControlContext context) {
 
 Task<Result<BucketImport>> request_finish(copy::ControlContext context, std::string bucket,
                                           FinishRequest request) {
-  if (request.accepts_deletes || request.keeps_deleted || request.accepts_lost_settings) {
-    PREDA_CO_CHECK(
-        co_await require_import_marks(context,
-                                      "`import start --follow-emptied` accepts the deletes, and "
-                                      "`import finish --force` accepts all differences"));
-  }
   for (int attempt = 1;; ++attempt) {
     PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
     if (!import.spec && import.progress.phase == Phase::finished) co_return import;

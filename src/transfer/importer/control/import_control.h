@@ -28,8 +28,6 @@ Task<Result<BucketImport>> require_import(copy::ControlContext context, std::str
 
 // Conflict, with advice, if the import has ended.
 Task<Result<BucketImport>> require_running_import(copy::ControlContext context, std::string bucket);
-// Conflict below feature::kImportMarks. `instead` completes "Until then, ".
-Task<Result<void>> require_import_marks(copy::ControlContext context, const char* instead);
 
 // Conflict if no bucket is being imported.
 Task<Result<void>> pause_imports(copy::ControlContext context);

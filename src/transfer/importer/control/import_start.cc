@@ -129,9 +129,6 @@ Task<Result<StartCheck>> run_start_checks(copy::ControlContext context, std::str
   } else {
     PREDA_CO_CHECK(co_await copy::validate_source(context, &spec->source));
   }
-  if (spec->source.is_virtual_hosted || spec->wants_all_buckets) {
-    PREDA_CO_CHECK(co_await require_import_marks(context, "import without it"));
-  }
   PREDA_CO_CHECK(check_spec_limits(*spec));
   PREDA_CO_TRY(StartCheck check, co_await check_destination(context, bucket, spec));
   PREDA_CO_TRY(const auto lease, context.sources->acquire(spec->source));

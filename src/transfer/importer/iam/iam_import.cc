@@ -476,10 +476,6 @@ Result<IamPlan> plan_iam_import(const IamExport& source, const IamImportOptions&
               "AssumeRole without a role. To allow both, run `predastore cluster set "
               "--minio-clients on`.");
   }
-  if (trial.state().feature_level() < feature::kFinalRevocation)
-    plan.report.notes.emplace_back(
-        "Until its upgrade has finished, the cluster does not record removed keys, so a repeated "
-        "import creates them again.");
   return plan;
 }
 

@@ -97,7 +97,6 @@ Task<Result<void>> BucketRun::open() {
   PREDA_CO_TRY(auto stored, co_await store_.find(bucket_.name, deadline()));
   if (is_cancelled_ || !stored || stored->spec != spec_) co_return make_error(ErrorCode::Cancelled);
   progress_ = std::move(stored->progress);
-  progress_.removals = {};
   may_save_ = true;
   if (is_finishing() && progress_.running_finish_id != spec_.finish.id) {
     progress_.running_finish_id = spec_.finish.id;

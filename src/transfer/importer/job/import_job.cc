@@ -100,14 +100,11 @@ void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
   });
 }
 
-// Below the feature level, no operator could end a back-off.
 Task<Result<void>> ImportJob::follow_wake_ups() {
   const Instant deadline = target_.env.clock.now() + kSuperviseTimeout;
-  PREDA_CO_TRY(const bool may_back_off,
-               co_await target_.meta.has_reached(feature::kImportMarks, deadline));
   PREDA_CO_TRY(const auto wake_up,
                co_await meta::settings::kImportWakeUp.get(target_.meta, deadline));
-  if (std::exchange(wake_up_, wake_up) != wake_up || !may_back_off) {
+  if (std::exchange(wake_up_, wake_up) != wake_up) {
     for (auto& [bucket, slot] : slots_) slot.idle_since.reset();
   }
   co_return Result<void>{};

@@ -85,7 +85,6 @@ Task<Result<s3client::Response>> Delivery::upload(Content& content, const Replic
 }
 
 bool Delivery::drop_rejected_headers(const ReplicaOptions& options) {
-  if (!destination_.may_omit) return false;
   const std::size_t count = headers_.size();
   const auto drop = [this](const char* name, meta::Omission omission) {
     const auto found = headers_.find(name);
@@ -100,7 +99,6 @@ bool Delivery::drop_rejected_headers(const ReplicaOptions& options) {
 }
 
 Task<Result<void>> Delivery::check_upload(const ObjectRecord& record, std::string version_id) {
-  if (!destination_.may_omit) co_return Result<void>{};
   const auto wanted = headers_.find(kStorageClassHeader);
   if (wanted != headers_.end() && wanted->second != "STANDARD") {
     if (remote_.support_of(*wanted) == Support::unknown) {
@@ -124,12 +122,10 @@ Task<Result<void>> Delivery::update_tags(const ObjectRecord& record, std::string
   const Capabilities::Header header{kTaggingHeader, ""};
   const Fields tags = s3::tags_of(record);
   Result<bool> is_stored = false;
-  if (!destination_.may_omit || remote_.support_of(header) != Support::rejected)
+  if (remote_.support_of(header) != Support::rejected)
     is_stored = co_await store_tags(tags, version_id);
   if (!is_stored) {
-    const bool is_optional = destination_.may_omit || tags.empty();
-    if (is_stored.error().code != ErrorCode::Unsupported || !is_optional)
-      co_return is_stored.error();
+    if (is_stored.error().code != ErrorCode::Unsupported) co_return is_stored.error();
     is_stored = false;
   }
   if (tags.empty()) co_return Result<void>{};

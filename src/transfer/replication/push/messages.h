@@ -19,8 +19,7 @@ struct DestinationArgument {
   std::uint32_t id = 0;
   bool accepts_other_data = false;
   bool enforces_conditions = false;  // some services ignore If-None-Match
-  // From feature level 20.
-  bool may_omit = false;  // the leader stores omissions
+  bool may_omit = true;              // only the workers of 0.7.0 read it
   bool accepts_plaintext = false;
   bool needs_equal_parts = false;
   std::vector<std::uint64_t> origins{};  // empty: the bucket's incarnation

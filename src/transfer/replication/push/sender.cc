@@ -196,7 +196,6 @@ bool Sender::record(const WindowItem& item, const copy::TaskResult& ended) {
     const Instant soon = now() + retry_backoff_.first;
     next_retry_ = stored_.failed_count() == 0 ? soon : std::min(next_retry_, soon);
   }
-  if (!may_omit_) report.omissions = 0;
   window_.finish(item, result_of(ended.outcome, report), report.added_etag);
   return true;
 }
@@ -326,9 +325,6 @@ Task<Result<bool>> Sender::check_lineage() {
 
 // An idle sender stores nothing, although other clients advance the destination's position.
 Task<Result<void>> Sender::store_lineage(RemoteBucket::Lineage lineage) {
-  PREDA_CO_TRY(const bool has_timeline,
-               co_await context_.meta.has_reached(feature::kTimeline, now() + kMetadataTimeout));
-  if (!has_timeline) lineage.position.clear();
   const bool has_advanced = lineage.position != stored_.timeline_position() &&
                             (is_position_stale_ || stored_.timeline_position().empty());
   if (has_advanced || lineage.is_rolled_back || lineage.id != stored_.lineage()) {
@@ -346,10 +342,6 @@ Task<Result<void>> Sender::store_lineage(RemoteBucket::Lineage lineage) {
 
 // False if the target does not allow the destination.
 Task<Result<bool>> Sender::load_service() {
-  if (!may_omit_) {
-    PREDA_CO_TRY(may_omit_, co_await context_.meta.has_reached(feature::kAdaptiveReplication,
-                                                               now() + kMetadataTimeout));
-  }
   auto service =
       co_await fetch_service(context_.meta, stored_, account_id_, now() + kMetadataTimeout);
   if (service) {
@@ -477,7 +469,6 @@ copy::OrderContext Sender::order_context() const {
       .id = stored_.id(),
       .accepts_other_data = stored_.accepts_other_data(),
       .enforces_conditions = is_predastore_,
-      .may_omit = may_omit_,
       .accepts_plaintext = service_.accepts_plaintext,
       .needs_equal_parts = has_omitted(stored_, meta::Omission::part_sizes),
       .origins = origins_,

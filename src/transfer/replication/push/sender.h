@@ -81,7 +81,6 @@ class Sender {
   const std::int64_t promoted_ms_;
   meta::pb::ReplicationDestination stored_;
   TargetService service_;
-  bool may_omit_ = false;  // the cluster can store omissions
 
   Signal changed_;
   ItemWindow window_;

@@ -47,7 +47,7 @@ class TargetProbe {
               std::vector<std::string>& warnings)
       : remote_(remote),
         place_{env, remote, {}, [] { return Result<void>{}; }},
-        destination_{.may_omit = true, .accepts_plaintext = service.accepts_plaintext},
+        destination_{.accepts_plaintext = service.accepts_plaintext},
         warnings_(warnings) {}
 
   // Like a worker, it starts with a HEAD on a new connection.

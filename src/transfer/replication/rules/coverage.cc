@@ -114,7 +114,6 @@ struct SurveyStep {
 
 Task<Result<Coverages>> Coverages::fetch(meta::SettingsService* meta, Instant deadline) {
   Coverages all;
-  PREDA_CO_TRY(all.is_surveyed_, co_await meta->has_reached(feature::kHealthReports, deadline));
   PREDA_CO_TRY(const auto members, co_await kSurveys.list(*meta, deadline));
   all.records_.insert(members.begin(), members.end());
   co_return all;
@@ -122,7 +121,7 @@ Task<Result<Coverages>> Coverages::fetch(meta::SettingsService* meta, Instant de
 
 std::optional<Coverage> Coverages::of(const meta::pb::Replication& replication,
                                       const Destination& destination) const {
-  if (!is_surveyed_ || replication.is_bucket_deleted()) return std::nullopt;
+  if (replication.is_bucket_deleted()) return std::nullopt;
   const auto found = records_.find(survey_id(replication, destination));
   if (found == records_.end()) return Coverage::checking;
   const SurveyRecord record = survey_in(found->second);

@@ -29,12 +29,11 @@ class Coverages {
  public:
   static Task<Result<Coverages>> fetch(meta::SettingsService* meta, Instant deadline);
 
-  // None in a cluster that is too old for the survey, and for a deleted bucket.
+  // None for a deleted bucket.
   std::optional<Coverage> of(const meta::pb::Replication& replication,
                              const meta::pb::ReplicationDestination& destination) const;
 
  private:
-  bool is_surveyed_ = false;
   std::map<std::string, std::string> records_;
 };
 

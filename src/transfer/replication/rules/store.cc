@@ -125,9 +125,7 @@ Task<Result<void>> continue_rules(meta::Client& meta, std::string bucket, std::s
   meta::pb::SetReplication command;
   if (compiled) command = *compiled;
   command.set_bucket(std::move(bucket));
-  PREDA_CO_TRY(const bool inherits,
-               co_await meta.has_reached(feature::kAdaptiveReplication, deadline.at));
-  if (inherits && !handover.origins().empty()) *command.mutable_handover() = handover;
+  if (!handover.origins().empty()) *command.mutable_handover() = handover;
   PREDA_CO_CHECK(co_await meta.submit(std::move(command), std::move(deadline)));
   if (!compiled) co_return compiled.error();
   co_return Result<void>{};

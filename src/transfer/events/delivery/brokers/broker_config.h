@@ -18,7 +18,7 @@ struct BrokerConfig {
   std::string exchange{};           // AMQP
   std::string routing_key{};        // AMQP
   std::string exchange_type{};      // AMQP; not empty: the exchange is declared
-  // From feature::kMinioTargets. Each is empty unless the URL specifies it.
+  // Each of these is empty unless the URL specifies it.
   std::string create_topic{};  // Kafka; off by default
   std::string durable{};       // AMQP; on by default
   std::string auto_delete{};   // AMQP; off by default
