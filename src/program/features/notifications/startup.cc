@@ -1,7 +1,7 @@
 #include "features/notifications/startup.h"
 
-#include "admin/targets/declared_notifications.h"
 #include "admin/targets/minio_target.h"
+#include "admin/targets/target_plan.h"
 #include "events/target_checks.h"
 #include "telemetry/log.h"
 
