@@ -82,6 +82,11 @@ BOOST_DESCRIBE_STRUCT(Delay, (), (from_ms, until_ms, lag_ms))
 inline constexpr std::int64_t kDelayMinMs = 10'000;
 inline constexpr std::size_t kDelaysMax = 128;  // the state is stored up to five times a second
 
+// The error of a standby that waits for its source, and of `standby start`.
+inline constexpr const char* kSourceLevelError =
+    "the source is below feature level 23, which a standby requires. Upgrade the source, and "
+    "raise its level with `predastore cluster set --upgrade now` there";
+
 // The progress of the whole standby.
 struct State {
   std::uint64_t generation = 0;  // of the spec, when the next three were accepted
@@ -100,6 +105,8 @@ struct State {
   std::int64_t updated_ms = 0;
   std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
   std::string error{};                 // also of a bucket that cannot be created; it is retried
+
+  bool awaits_source_upgrade() const { return error == kSourceLevelError; }
 };
 BOOST_DESCRIBE_STRUCT(State, (),
                       (generation, has_feed, source_cluster, source_recovery, complete_until_ms,

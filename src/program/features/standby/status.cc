@@ -171,6 +171,8 @@ std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
   if (status.source_rolled_back)
     return "the standby is paused because its source was restored to an earlier state, and " + time;
   if (status.state == "paused") return "the standby is paused, and " + time;
+  if (status.error == standby::kSourceLevelError)
+    return "the standby waits until its source is upgraded to feature level 23, and " + time;
   if (is_failing) return "the standby is failing, and " + time;
   if (status.time_ms - status.complete_until_ms.value_or(status.time_ms) > kStandbyLagWarningMs)
     return "the standby is lagging, and " + time;

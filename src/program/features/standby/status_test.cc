@@ -29,6 +29,13 @@ TEST(StandbyHealth, the_lag_grows_even_if_the_follower_reports_nothing) {
   EXPECT_EQ(standby_metric({.now_ms = 5000}, "lag_seconds"), 0);
 }
 
+TEST(StandbyHealth, a_source_below_the_required_level_is_named_and_is_no_pause) {
+  standby::Snapshot snapshot = standby_with_lag(60'000);
+  snapshot.state.error = standby::kSourceLevelError;
+  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("feature level 23"));
+  EXPECT_EQ(standby_metric(snapshot, "paused"), 0);
+}
+
 TEST(StandbyHealth, an_extended_selection_has_no_time_until_it_is_copied) {
   standby::Snapshot snapshot = standby_with_lag(0);
   snapshot.spec->follows_identities = true;

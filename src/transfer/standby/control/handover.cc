@@ -107,7 +107,8 @@ class Handover {
     return pending && pending->kind == OperationKind::promote;
   }
   bool is_following() const {
-    return snapshot_.spec && !snapshot_.spec->operation && snapshot_.pause_reason().empty();
+    return snapshot_.spec && !snapshot_.spec->operation && snapshot_.pause_reason().empty() &&
+           !awaits_source_upgrade_;
   }
   // The operator has then chosen to give up the later writes.
   bool returns_to_past() const {
@@ -158,6 +159,7 @@ class Handover {
       if (has_detour) first = co_await connect(&detour_, kDetourTimeout);
     }
     if (!first) co_return co_await check_source_is_lost();
+    awaits_source_upgrade_ = first->is_below_required_level();
     demotion_ = first->cluster.demotion.value_or("");
     accepts_writes_ = demotion_.empty() && first->cluster.chain.empty();
     if (has_diverged(snapshot_, *first)) {
@@ -225,6 +227,11 @@ class Handover {
           "this standby follows the source's present history, so omit --diverged. If it was "
           "resumed "
           "after a rollback, first bring the newer data back with `predastore standby rewind`");
+    if (awaits_source_upgrade_ && (role_ == SourceRole::writing || role_ == SourceRole::draining))
+      return handover_conflict(
+          fmt::format("the standby cannot catch up: {}. To leave the source's later changes "
+                      "behind, pass --force",
+                      kSourceLevelError));
     if (role_ == SourceRole::writing)
       return handover_conflict(
           "the source has uncopied or continuing writes. Run `predastore standby demote` there, "
@@ -266,6 +273,7 @@ class Handover {
   SourceRole role_ = SourceRole::unknown;
   std::string demotion_;  // its id
   bool accepts_writes_ = false;
+  bool awaits_source_upgrade_ = false;
 };
 
 }  // namespace

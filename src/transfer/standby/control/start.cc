@@ -103,6 +103,7 @@ Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, con
   ProbedSource found;
   PREDA_CO_TRY(found.overview, co_await origin->fetch_overview(spec->buckets));
   if (found.overview) {
+    if (found.overview->is_below_required_level()) co_return start_conflict(kSourceLevelError);
     for (const OriginBucket& bucket : found.overview->buckets) found.buckets.insert(bucket.name);
     if (snapshot->demotion && !snapshot->spec) {
       PREDA_CO_TRY(found.succession, co_await origin->fetch_succession());

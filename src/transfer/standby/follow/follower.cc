@@ -178,6 +178,10 @@ Task<Result<void>> Follower::fetch_overview() {
   std::vector<std::string> names = context_.spec.buckets;
   origin_->set_known_position(context_.state.source_position);
   PREDA_CO_TRY(auto overview, co_await origin_->watch_overview(names));
+  // After the watch, so that the feeds keep recording. Nothing of this overview is stored, so the
+  // first one at the required level is compared with the state from before the wait.
+  if (overview && overview->is_below_required_level())
+    co_return make_error(ErrorCode::Conflict, kSourceLevelError);
   has_feed_ = overview.has_value();
   if (has_feed_) {
     overview_ = *std::move(overview);
@@ -228,10 +232,8 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   }
   // A task can read a change that no position covers yet, and a restarted source may have lost it.
   // The next follower repeats the tasks since the last overview.
-  if (!overview_.position.empty()) {  // otherwise only some of the source's nodes may send a term
-    if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
-    source_term_ = overview_.term;
-  }
+  if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
+  source_term_ = overview_.term;
   if (has_feed_) {
     PREDA_CO_CHECK(co_await check_origin(context_.mirror, &overview_));
   }

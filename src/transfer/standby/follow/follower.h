@@ -24,6 +24,7 @@ class Follower {
 
   // Holds all work while overviews fail, because the source could return with restored metadata.
   // Succeeds if the spec no longer allows it to continue, or if the source has a new leader.
+  // Fails without a change while the source is below the required feature level.
   Task<Result<void>> run();
   void stop();
   bool can_continue(const Spec& spec) const;

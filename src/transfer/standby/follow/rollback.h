@@ -16,6 +16,7 @@ inline constexpr const char* kRollbackPause =
     "source, run `predastore standby resume`";
 
 // `overview` was requested with the position of `state`. False for another cluster.
+// The state has no position if it was stored before the source had feature level 23.
 bool is_rolled_back(const State& state, const Overview& overview);
 // Reveals some rollbacks without a position. `progress` was read before the overview.
 bool is_feed_rolled_back(const Spec& spec, const std::string& bucket,

@@ -3,6 +3,7 @@
 #include "access/policy/admin_actions.h"
 #include "copy/source/requester.h"
 #include "standby/mirror/origin.h"
+#include "standby/records.h"
 
 namespace predastore::standby {
 namespace {
@@ -15,12 +16,22 @@ bool names_standby_key(const s3source::Response& response) {
   return response.body.text().find(access::policy::kStandbyAction) != std::string_view::npos;
 }
 
+bool is_bucket_list(const s3source::Response& response) {
+  return response.is_success() && response.body.text().substr(0, 1024).find(
+                                      "<ListAllMyBucketsResult") != std::string_view::npos;
+}
+
+// Predastore below feature level 17 rejects the request, or takes it for ListBuckets.
+bool predates_standbys(const s3source::Response& response) {
+  return is_bucket_list(response) || s3source::is_unimplemented(response) ||
+         (response.status == 403 &&
+          response.body.text().find("s3:ListAllMyBuckets") != std::string_view::npos);
+}
+
 // Other services take the request for ListBuckets, which the key need not be allowed, or reject the
 // parameter. Any other failure says nothing about the kind of source.
 bool is_foreign_response(const s3source::Response& response) {
-  if (response.is_success())
-    return response.body.text().substr(0, 1024).find("<ListAllMyBucketsResult") !=
-           std::string_view::npos;
+  if (response.is_success()) return is_bucket_list(response);
   const std::string& code = response.error.code;
   return s3source::is_unimplemented(response) || code == "MethodNotAllowed" ||
          code == "InvalidArgument" || code == "InvalidRequest" ||
@@ -44,7 +55,11 @@ class HttpOrigin final : public OriginTransport {
     request.permission = access::policy::kStandbyAction;
     request.body_max_bytes = kOriginResponseMaxBytes;
     PREDA_CO_TRY(const s3source::Response response, co_await requester_->send(request));
-    if (part == "overview" && is_foreign_response(response))
+    const bool is_predastore =
+        s3source::server_kind_of(response) == s3source::ServerKind::predastore;
+    if (part == "overview" && is_predastore && predates_standbys(response))
+      co_return make_error(ErrorCode::Conflict, kSourceLevelError);
+    if (part == "overview" && !is_predastore && is_foreign_response(response))
       co_return make_error(ErrorCode::Unsupported, "the source has no change feed for a standby");
     if (response.status == 403 && names_standby_key(response))
       co_return make_error(ErrorCode::Unauthorized,

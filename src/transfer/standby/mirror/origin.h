@@ -29,9 +29,12 @@ struct Overview {
   s3::origin::Cluster cluster{};
   std::vector<OriginBucket> buckets{};  // by name
   std::int64_t ahead_ms = 0;            // of the source's clock, at most
-  std::string position{};  // in the source's timeline, after this overview; empty if it has none
-  bool contains_known = false;  // see Origin::set_known_position()
+  std::string position{};               // in the source's timeline, after this overview
+  bool contains_known = false;          // see Origin::set_known_position()
   std::uint64_t term = 0;
+
+  // A source does not report its level, but its timeline starts at 23.
+  bool is_below_required_level() const { return position.empty(); }
 };
 
 struct OriginSettings {
@@ -44,8 +47,8 @@ struct OriginIdentities {
   NamedValues records{};
 };
 
-// Carries the requests of s3/origin/answers.h. Errors as of copy::Source, and Unsupported if
-// the source does not know these requests.
+// Carries the requests of s3/origin/answers.h. Errors as of copy::Source. If the source does not
+// know these requests: Conflict with kSourceLevelError for Predastore, and otherwise Unsupported.
 class OriginTransport {
  public:
   virtual ~OriginTransport() = default;
@@ -61,8 +64,8 @@ class Origin {
 
   // Later overviews report whether the source's timeline contains this position.
   void set_known_position(std::string position) { known_position_ = std::move(position); }
-  // Changes nothing at the source. None if the source is not a Predastore cluster with this
-  // feature. An empty `selection` stands for all buckets.
+  // Changes nothing at the source. None if the source is not a Predastore cluster.
+  // An empty `selection` stands for all buckets.
   Task<Result<std::optional<Overview>>> fetch_overview(std::vector<std::string> selection);
   // Also keeps the feeds of these buckets recording. A bucket can still lack a position.
   Task<Result<std::optional<Overview>>> watch_overview(std::vector<std::string> selection);

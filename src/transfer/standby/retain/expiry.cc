@@ -19,8 +19,9 @@ constexpr int kTrimsPerRun = 1000;
 
 // The default terms let nothing in a standby bucket expire.
 Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, std::string bucket,
-                                                       Instant deadline) {
+                                                       bool is_purge, Instant deadline) {
   meta::pb::ExpiryTerms terms;
+  terms.set_is_purge(is_purge);
   Store store{*meta};
   PREDA_CO_TRY(const auto spec, co_await store.spec(deadline));
   // A pending rewind was checked against the present horizon.
@@ -28,7 +29,7 @@ Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, 
   PREDA_CO_TRY(const auto restored_ms, co_await meta::kStandbyRestoredMs.get(*meta, deadline));
   PREDA_CO_TRY(const State state, co_await store.state(deadline));
   PREDA_CO_TRY(const auto progress, co_await store.bucket(std::move(bucket), deadline));
-  if (restored_ms || !progress) co_return terms;
+  if (restored_ms || !progress || (state.awaits_source_upgrade() && !is_purge)) co_return terms;
   terms.set_keep_ms(
       static_cast<std::int64_t>(std::min<std::uint64_t>(spec->keep_deleted_ms, kLatestMs)));
   // A removed object may have moved to a bucket that lags.
@@ -87,8 +88,8 @@ Task<Result<ExpiredPage>> expire_page(Clock* clock, meta::MetaService* meta, std
                                       bool is_purge, std::string cursor) {
   const Instant deadline = clock->now() + kExpiryTimeout;
   PREDA_CO_TRY(BucketRecord record, co_await meta->get_bucket(bucket, deadline));
-  PREDA_CO_TRY(auto terms, co_await fetch_expiry_terms(meta, std::move(bucket), deadline));
-  terms.set_is_purge(is_purge);
+  PREDA_CO_TRY(auto terms,
+               co_await fetch_expiry_terms(meta, std::move(bucket), is_purge, deadline));
   meta::pb::ListRetained query;
   *query.mutable_expired() = terms;
   query.set_cursor(std::move(cursor));
