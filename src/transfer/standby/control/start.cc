@@ -103,6 +103,7 @@ Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, con
   ProbedSource found;
   PREDA_CO_TRY(found.overview, co_await origin->fetch_overview(spec->buckets));
   if (found.overview) {
+    if (found.overview->is_below_required_level()) co_return start_conflict(kSourceLevelError);
     for (const OriginBucket& bucket : found.overview->buckets) found.buckets.insert(bucket.name);
     if (snapshot->demotion && !snapshot->spec) {
       PREDA_CO_TRY(found.succession, co_await origin->fetch_succession());
@@ -285,7 +286,7 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
   // The successor's last report may have been lost.
   if (snapshot.demotion && source.overview)
     (void)co_await forget_contact(&local.meta, source.overview->cluster.id, local.deadline());
-  // An older source rejects the report.
+  // The periodic reports follow if this one fails.
   if (!snapshot.spec && source.overview) (void)co_await report_start(&local, &spec);
   co_return Result<void>{};
 }

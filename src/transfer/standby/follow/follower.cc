@@ -104,7 +104,7 @@ Task<Result<void>> Follower::poll() {
   PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
   PREDA_CO_TRY(diverged_before_ms_,
                co_await meta::kDivergedBeforeMs.get(mirror.meta, mirror.deadline()));
-  // A leader of an older build does not reset this when it undoes a rewind.
+  // An earlier release may have left this set when it undid a rewind.
   MirrorStore documents{mirror};
   PREDA_CO_CHECK(co_await documents.put_if_changed(access::kRewoundTo.key(), ""));
   // An earlier follower may have created a bucket without storing its progress.
@@ -152,7 +152,7 @@ Task<Result<void>> Follower::await_overview() {
   for (;;) {
     const Result<void> fetched = co_await fetch_overview();
     if (fetched || fetched.error().code != ErrorCode::Unavailable || buckets_.empty() ||
-        !context_.sender.has_orders_to_hold() || context_.now() >= deadline)
+        !context_.sender.has_running_orders() || context_.now() >= deadline)
       co_return fetched;
     context_.sender.hold_from(context_.now());
     requested_at_.reset();
@@ -178,6 +178,10 @@ Task<Result<void>> Follower::fetch_overview() {
   std::vector<std::string> names = context_.spec.buckets;
   origin_->set_known_position(context_.state.source_position);
   PREDA_CO_TRY(auto overview, co_await origin_->watch_overview(names));
+  // After the watch, so that the feeds keep recording. Nothing of this overview is stored, so the
+  // first one at the required level is compared with the state from before the wait.
+  if (overview && overview->is_below_required_level())
+    co_return make_error(ErrorCode::Conflict, kSourceLevelError);
   has_feed_ = overview.has_value();
   if (has_feed_) {
     overview_ = *std::move(overview);
@@ -228,10 +232,8 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   }
   // A task can read a change that no position covers yet, and a restarted source may have lost it.
   // The next follower repeats the tasks since the last overview.
-  if (!overview_.position.empty()) {  // otherwise only some of the source's nodes may send a term
-    if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
-    source_term_ = overview_.term;
-  }
+  if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
+  source_term_ = overview_.term;
   if (has_feed_) {
     PREDA_CO_CHECK(co_await check_origin(context_.mirror, &overview_));
   }
