@@ -29,12 +29,13 @@ from iam_clients import allow, client
 from import_support import Importer
 from joined_cluster import address_options
 from lost_metadata import wait_for_recovery_point
-from observe import only_a_drive_may_fail
+from observe import ELECTION_ERROR, EXIT_UNREACHABLE, only_a_drive_may_fail
 from operator_lab.machine import Machine
 from pool_fixtures import wait_for_pools
 from s3_store import Store
 
 DIRECTORY = harness.ROOT / "tests" / "golden"
+LOWEST_SERVED_LEVEL, NEWEST_LEVEL = 23, 24  # as in src/common/model/feature_level.h
 S3_PORT = 21700  # Recorded in the stored metadata.
 MACHINE_ROOT = pathlib.Path("/run/predastore-golden")  # Drive paths are stored as absolute paths.
 BUCKET = "golden"
@@ -75,6 +76,27 @@ def ledger_of(objects):
     for name, entry in objects.items():
         ledger.note(*name.split("\n"), *entry)
     return ledger
+
+
+def set_upgrade(cluster, *words):
+    """Runs `cluster set --upgrade WORDS`, and repeats it only during an election."""
+    def has_result(done):
+        return done.returncode != EXIT_UNREACHABLE and not ELECTION_ERROR.search(done.stderr)
+
+    return harness.wait_for("a leader responds", until=has_result,
+                            poll=lambda: cluster.run_admin("cluster", "set", "--upgrade", *words))
+
+
+def upgrade_now(cluster, *options):
+    done = set_upgrade(cluster, "now", *options)
+    assert done.returncode == 0, done
+    cluster.wait_for_status(feature_level=NEWEST_LEVEL, partial=True)
+
+
+def release_hold(cluster):
+    """For running nodes whose archive stores `--upgrade hold` below the lowest served level."""
+    cluster.wait_for_status_text("--upgrade hold", partial=True)
+    upgrade_now(cluster)
 
 
 def checkpoint_times_ms(root):

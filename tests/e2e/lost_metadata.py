@@ -45,7 +45,13 @@ def run_restore(config: pathlib.Path, *words: object) -> subprocess.CompletedPro
 
 
 def restore_cluster(cluster: harness.Cluster) -> None:
-    """Restores on n1 while the other nodes wait, and starts the cluster."""
+    restore_on_first_node(cluster)
+    cluster.start_all()
+    cluster.wait_healthy()
+
+
+def restore_on_first_node(cluster: harness.Cluster) -> None:
+    """The other nodes run only for the duration of the restore."""
     waiting = [
         subprocess.Popen(
             [harness.BINARY, "server", "--config", cluster.config(number)]
@@ -65,5 +71,3 @@ def restore_cluster(cluster: harness.Cluster) -> None:
     finally:
         for process in waiting:
             kill(process)
-    cluster.start_all()
-    cluster.wait_healthy()

@@ -168,8 +168,9 @@ class Observer:
         assert state is None or table.split()[1] == state.upper(), f"not {state}:\n{table}"
         return table
 
-    def wait_for_status_text(self, text: str) -> str:
-        return self._wait(f"status prints {text!r}", self._poll_table, until=lambda s: text in s)
+    def wait_for_status_text(self, text: str, *, partial: bool = False) -> str:
+        what = f"status prints {text!r}"
+        return self._wait(what, lambda: self._poll_table(partial), until=lambda s: text in s)
 
     # ---- other read-only commands, such as "heal status" ----
 
@@ -286,12 +287,13 @@ class Observer:
             raise Incomplete(status)
         return status
 
-    def _poll_table(self) -> str:
+    def _poll_table(self, partial: bool) -> str:
         done = self._run_status()
         table = done.stdout
         assert done.returncode == EXIT_CODES[table.split()[1].lower()], f"wrong exit code: {done}"
         has_gaps = re.search(r"(?m)^raft +leader none", table)
-        if has_gaps or self._lacks_a_response(re.findall(r"(?m)^(?:reason|unknown) +(.*)", table)):
+        reasons = re.findall(r"(?m)^(?:reason|unknown) +(.*)", table)
+        if not partial and (has_gaps or self._lacks_a_response(reasons)):
             raise Incomplete(table)
         return table
 

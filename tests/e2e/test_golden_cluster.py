@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Clusters that released builds have stored (tests/golden): real nodes of this build open them and read everything, before
-and after the upgrade to the newest feature level."""
+"""Clusters that released builds have stored (tests/golden): real nodes of this build raise their
+feature level, read everything, accept writes and repair a lost drive."""
 import fcntl
 import json
 import os
@@ -15,10 +15,18 @@ import unittest
 
 import golden
 import harness
+from declared_server import fetch
 from harness import wait_for
 from iam_clients import client, outcome
 from import_support import Importer
-from lost_metadata import lose_metadata, restore_cluster, run_restore, wait_for_recovery_point
+from lost_metadata import (
+    lose_metadata,
+    restore_cluster,
+    restore_on_first_node,
+    run_restore,
+    wait_for_recovery_point,
+)
+from observe import node_of
 from s3_store import Store
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
@@ -38,37 +46,79 @@ def enter_own_network():
 
 
 class StoredCluster(harness.Cluster):
-    def __init__(self, archive, certificates_expire, nodes, before_start=lambda cluster: None):
+    """Unpacks an archive, and starts no node."""
+
+    def __init__(self, archive, nodes):
         self.nodes, self.tls, self.s3_port = nodes, False, golden.S3_PORT
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.manifest = golden.unpack(archive, self.base)
-        if certificates_expire:
+        self.ledger = golden.ledger_of(self.manifest["objects"])
+        if archive != FirstRelease.archive:  # The certificates of 0.1.0 do not expire.
             golden.extend_certificates(self.dir, self.dir)
-        before_start(self)
-        self.start_all()
+        for number in range(1, nodes + 1):
+            self.log_file(number).touch()
         self.env = self.read_env()
 
+    def start_and_release_hold(self):
+        for number in range(1, self.nodes + 1):
+            self.start(number)
+        golden.release_hold(self)
+        self.start_all()  # waits until every node serves
 
-class GoldenCluster(unittest.TestCase):
-    archive, stored_level, certificates_expire = "cluster_1a3e147.tar.xz", 1, False
-    nodes = 3
+    def put(self, number, bucket, key):
+        self.ledger.put(self.boto3(number), bucket, key, harness.Pattern(key, 100_000))
+
+
+class GoldenTest(unittest.TestCase):
+    archive, nodes = None, 3
+    # Stored objects, for change_stored_objects().
+    bucket, keys = "plain", ("big", "mid", "edge+1")
 
     def setUp(self):
-        self.cluster = StoredCluster(self.archive, self.certificates_expire, self.nodes)
+        self.cluster = StoredCluster(self.archive, self.nodes)
         self.is_done = False
         self.addCleanup(lambda: self.cluster.close(failed=not self.is_done))
 
     def read_everything(self, when):
         for number in range(1, self.nodes + 1):
             s3 = self.cluster.boto3(number)
-            for name, (sha256, size) in self.cluster.manifest["objects"].items():
-                bucket, key = name.split("\n")
-                found = harness.sha256_of_stream(s3.get_object(Bucket=bucket, Key=key)["Body"])
-                self.assertEqual(found, (sha256, size), f"{bucket}/{key} through node {number}, {when}")
-        listed = {f"{bucket['Name']}\n{entry['Key']}" for bucket in s3.list_buckets()["Buckets"]
+            self.cluster.ledger.verify(s3, f"through node {number}, {when}")
+        listed = {(bucket["Name"], entry["Key"]) for bucket in s3.list_buckets()["Buckets"]
                   for entry in s3.list_objects_v2(Bucket=bucket["Name"]).get("Contents", [])}
-        self.assertLessEqual(set(self.cluster.manifest["objects"]), listed)
+        self.assertLessEqual(set(self.cluster.ledger.objects), listed)
+
+    def change_stored_objects(self):
+        """Copies an object onto itself, overwrites another, and keeps a third as a version."""
+        s3, bucket = self.cluster.boto3(2), self.bucket
+        versioned, copied, overwritten = self.keys
+        s3.copy_object(Bucket=bucket, Key=copied, CopySource=f"{bucket}/{copied}",
+                       MetadataDirective="REPLACE")
+        self.cluster.put(2, bucket, overwritten)
+        s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        name = {"Bucket": bucket, "Key": versioned}
+        newer = [s3.put_object(**name, Body=b"new"), s3.delete_object(**name)]
+        self.assertEqual(harness.sha256_of_stream(s3.get_object(**name, VersionId="null")["Body"]),
+                         self.cluster.ledger.objects[bucket, versioned])
+        for version in newer:
+            s3.delete_object(**name, VersionId=version["VersionId"])
+
+    def restart_without_a_drive(self):
+        """n3 loses its fullest drive. The reads without n1 then need the repaired shards."""
+        def shard_bytes(drive):
+            return sum(file.stat().st_size for file in harness.find_files(drive, "*.shard"))
+
+        cluster = self.cluster
+        cluster.wait_healthy()
+        cluster.stop()
+        shutil.rmtree(max((cluster.dir / "n3/data/drives").iterdir(), key=shard_bytes))
+        cluster.start_all()
+        cluster.wait_for_repair(1)
+        cluster.wait_healthy()
+        cluster.kill(1)
+        cluster.ledger.verify(cluster.boto3(3), "without n1")
+        cluster.start(1)
+        cluster.wait_healthy()
 
     def complete_the_upload(self):
         """One was under way when the cluster was stopped."""
@@ -98,9 +148,6 @@ class GoldenCluster(unittest.TestCase):
             sizes = [entry["Size"] for page in pages.paginate(Bucket=bucket["name"]) for entry in page.get("Contents", [])]
             self.assertEqual((bucket["objects"], bucket["object_bytes"]), (len(sizes), sum(sizes)), bucket["name"])
 
-    def level(self):
-        return self.cluster.expect_status()["feature_level"]
-
     def check_that_the_replicas_are_equal(self):
         self.cluster.wait_healthy()
         self.cluster.repeat_until_logged(lambda: self.cluster.run_admin("scrub", "start", "--wait"),
@@ -119,35 +166,115 @@ class GoldenCluster(unittest.TestCase):
         self.assertEqual(finding["kind"], "failed")
         self.assertIn("kms init", finding["detail"])
 
-    def test_this_build_opens_it_and_reads_everything(self):
-        self.cluster.wait_healthy()
-        self.assertEqual(self.level(), self.stored_level)
-        self.read_everything("at its own level")
-        iam = client(self.cluster, "iam")
-        self.assertEqual(outcome(iam.list_users), "501 NotImplemented")
-        refused = self.cluster.run("import", "status", "--dir", self.cluster.dir, check=False)
-        self.assertIn("requires level 11", refused.stderr)
-        self.cluster.run("cluster", "set", "--upgrade", "now", "--dir", self.cluster.dir)
-        wait_for("the feature level rises", lambda: self.level() > self.stored_level, 60)
-        self.assertEqual(outcome(iam.list_users), "403 AccessDenied")
+
+class FirstRelease(GoldenTest):
+    archive = "cluster_1a3e147.tar.xz"
+
+    def test_it_upgrades_itself_accepts_writes_and_repairs_a_drive(self):
+        self.cluster.start_all()
+        self.assertEqual(self.cluster.wait_healthy()["feature_level"], golden.NEWEST_LEVEL)
+        self.read_everything("after the upgrade")
+        self.assertEqual(outcome(client(self.cluster, "iam").list_users), "403 AccessDenied")
         self.check_that_an_import_plan_asks_for_a_master_key()
         self.complete_the_upload()
         self.check_use()
-        self.cluster.stop()
-        self.cluster.start_all()
-        self.read_everything("at the newest level, after a restart")
+        self.change_stored_objects()
+        self.restart_without_a_drive()
+        self.read_everything("after a restart")
         self.check_that_the_replicas_are_equal()
         self.is_done = True
 
 
-class SecondRelease(GoldenCluster):
-    archive, stored_level, certificates_expire = "cluster_fc19f5f.tar.xz", 5, True
+class SecondRelease(FirstRelease):
+    archive = "cluster_fc19f5f.tar.xz"
 
 
-class FifthRelease(GoldenCluster):
-    """Stored by `golden.py cluster`, while two nodes were down."""
-    archive, stored_level, certificates_expire = "cluster_61c0a12.tar.xz", 11, True
+class AbsentNode(GoldenTest):
+    """n3 is down when the other nodes start with this build."""
+    archive = FirstRelease.archive
+
+    def setUp(self):
+        super().setUp()
+        for number in (1, 2):
+            self.cluster.start(number)
+        self.table = self.cluster.wait_for_status_text("waits for node n3", partial=True)
+
+    def is_ready(self):
+        return self.cluster.through(1).run_admin("health", "--ready").returncode == 0
+
+    def check_that_it_waits(self):
+        cluster = self.cluster
+        status = cluster.wait_for_status(lambda status: "feature_level" in status, partial=True)
+        self.assertEqual((status["state"], status["feature_level"]), ("unavailable", 1))
+        for number in (1, 2):
+            s3 = cluster.boto3(number, config={"retries": {"total_max_attempts": 1}})
+            self.assertEqual(outcome(s3.list_buckets), "503 ServiceUnavailable")
+            address = cluster.endpoint(number).removeprefix("http://")
+            self.assertEqual([fetch(address, f"/minio/health/{name}")[0]
+                              for name in ("live", "ready")], [200, 503])
+        self.assertFalse(self.is_ready())
+        done = cluster.run_admin("bucket", "ls")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("feature level", done.stderr)
+
+    def check_the_log(self, number):
+        """An event is repeated only if its reason has changed."""
+        def reasons():
+            event = '"event":"waiting for the upgrade of the cluster"'
+            lines = self.cluster.expect_log(event, number).split("\n")[:-1]
+            return [json.loads(line)["reason"] for line in lines if event in line]
+
+        found = wait_for("the log names n3", reasons, until=lambda found: "n3" in "".join(found))
+        self.assertFalse(any(map(str.__eq__, found, found[1:])), found)
+
+    def test_the_nodes_wait_for_the_last_node_and_then_for_the_end_of_a_hold(self):
+        cluster = self.cluster
+        self.assertIn("UNAVAILABLE", self.table)
+        cluster.wait_for_status_text("--without n3", partial=True)
+        self.check_that_it_waits()
+        for number in (1, 2):
+            self.check_the_log(number)
+        self.assertEqual(golden.set_upgrade(cluster, "hold").returncode, 0)
+        cluster.start(3)
+        wait_for("only the hold stops the upgrade",
+                 lambda: cluster.wait_for_status_text("--upgrade hold", partial=True),
+                 until=lambda table: "waits for node" not in table)
+        self.check_that_it_waits()
+        golden.upgrade_now(cluster)
+        cluster.start_all()  # waits until every node serves
+        self.read_everything("after the hold")
+        wait_for("`health --ready` succeeds", self.is_ready)
+        self.is_done = True
+
+    def test_the_level_rises_without_the_node_which_returns_with_its_data(self):
+        cluster = self.cluster
+        rejected = golden.set_upgrade(cluster, "now", "--without", "unknown-node")
+        self.assertNotEqual(rejected.returncode, 0)
+        self.assertIn("unknown-node", rejected.stderr)
+        self.check_that_it_waits()
+
+        golden.upgrade_now(cluster, "--without", "n3")
+        for number in (1, 2):
+            cluster.wait_for_probe(number, "ready")
+        cluster.ledger.verify(cluster.boto3(1), "without n3")
+        cluster.put(2, self.bucket, "without-n3")
+        members = cluster.report("node ls")
+        self.assertEqual(node_of(members, 3)["state"], node_of(members, 1)["state"])
+
+        cluster.start(3)
+        cluster.wait_for_probe(3, "ready")
+        cluster.wait_for_status(state="healthy", conversion_pending=0)
+        repaired = sum(node["chunks_repaired"] for node in cluster.report("heal status")["nodes"])
+        self.assertLessEqual(repaired, 1, "n3 missed only one chunk")
+        cluster.kill(1)
+        cluster.ledger.verify(cluster.boto3(3), "without n1")
+        self.is_done = True
+
+
+class ZonedTest(GoldenTest):
+    """For the archives of `golden.py cluster` and `golden.py three`. They store a hold."""
     zones, nodes = golden.ZONES, len(golden.ZONES)
+    bucket, keys = golden.BUCKET, ("size-140000", "size-9000", "size-1000")
 
     def query(self, *words):
         done = self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir)
@@ -181,42 +308,33 @@ class FifthRelease(GoldenCluster):
         nodes = self.cluster.wait_healthy()["nodes"]
         self.assertEqual({node["name"]: node["zone"] for node in nodes}, self.zones)
 
-    def newest_level(self):
-        new = harness.Cluster(nodes=1, rs="1+0")
-        try:
-            return new.expect_status()["feature_level"]
-        finally:
-            new.close()
 
-    def test_this_build_opens_it_and_reads_everything(self):
-        self.assertEqual(self.level(), self.stored_level)
-        self.check_everything("at its own level")
-        newest = self.newest_level()
-        self.query("cluster", "set", "--upgrade", "now")
-        wait_for("the feature level rises", lambda: self.level() == newest, 60)
+class FifthRelease(ZonedTest):
+    """Stored while two nodes were down, so one object has shards on n1 and n3 only."""
+    archive = "cluster_61c0a12.tar.xz"
+
+    def upgrade(self):
+        self.cluster.start_and_release_hold()
+        self.check_everything("after the upgrade")
+
+    def test_it_accepts_writes_repairs_a_drive_and_is_restored_from_its_drives(self):
+        self.upgrade()
         self.complete_the_upload()
-        self.cluster.stop()
-        self.cluster.start_all()
-        self.check_everything("at the newest level, after a restart")
-        # With four nodes, one object was stored on n1 and n3 only, so this needs the repaired shard.
-        self.cluster.kill(1)
-        ledger = golden.ledger_of(self.cluster.manifest["objects"])
-        ledger.verify(self.cluster.boto3(self.nodes), "without n1")
-        self.cluster.start(1)
-        self.cluster.wait_healthy()
-        ledger.put(self.cluster.boto3(2), golden.BUCKET, "upgraded", harness.Pattern(57, 100_000))
+        self.change_stored_objects()
+        self.restart_without_a_drive()
+        self.check_everything("after a restart")
+        self.cluster.put(2, golden.BUCKET, "upgraded")
         wait_for_recovery_point(self.cluster.expect_status)
         lose_metadata(self.cluster)
         shutil.rmtree(self.cluster.dir / "n3/data/drives/0")
         restore_cluster(self.cluster)
         self.check_everything("after a restore from the drives")
-        ledger.verify(self.cluster.boto3(self.nodes), "after a restore from the drives")
         self.is_done = True
 
 
-class Level18(FifthRelease):
+class Level18(ZonedTest):
     """The outage left a conversion row and a misplacement row."""
-    archive, stored_level = "cluster_130ee9f.tar.xz", 18
+    archive, written_in_outage = "cluster_130ee9f.tar.xz", ("narrowed", "substituted")
 
     def placement(self, key):
         """The scheme and the zones of the object's only chunk, or None during an election."""
@@ -227,9 +345,9 @@ class Level18(FifthRelease):
         (chunk,) = json.loads(done.stdout)["chunks"]
         return chunk["rs"], sorted(shard["zone"] for shard in chunk["shards"])
 
-    def test_this_build_opens_it_and_reads_everything(self):
-        self.assertEqual(self.level(), self.stored_level)
-        for key in ("narrowed", "substituted"):
+    def test_it_finishes_its_conversions_accepts_writes_and_repairs_a_drive(self):
+        self.cluster.start_and_release_hold()
+        for key in self.written_in_outage:
             wait_for(f"the {key} chunk has a shard in each zone",
                      lambda key=key: self.placement(key) == ("2+1", ["a", "b", "c"]), 180)
         done = {"state": "healthy", "conversion_pending": 0, "misplaced_chunks": 0}
@@ -241,13 +359,31 @@ class Level18(FifthRelease):
                                         StorageClass="STANDARD_IA")
         scheme, _ = wait_for("the placement is shown", lambda: self.placement("cold"), 60)
         self.assertEqual(scheme, "1+2")
+        self.change_stored_objects()
+        self.restart_without_a_drive()
+        self.is_done = True
+
+    def test_the_stored_journal_restores_it(self):
+        for key in self.written_in_outage:  # The generator did not wait for their recovery point.
+            del self.cluster.ledger.objects[golden.BUCKET, key]
+        lose_metadata(self.cluster)
+        restore_on_first_node(self.cluster)
+        self.cluster.start_and_release_hold()
+        self.check_everything("after a restore from the drives")
+        self.cluster.put(2, golden.BUCKET, "restored")
         self.is_done = True
 
 
 class Level23(FifthRelease):
     """Stored by `golden.py three`, with RocksDB 9.11."""
-    archive, stored_level = "cluster_3e47e8f2.tar.xz", 23
+    archive = "cluster_3e47e8f2.tar.xz"
     zones, nodes = golden.THREE_ZONES, len(golden.THREE_ZONES)
+
+    def upgrade(self):
+        self.cluster.start_all()
+        self.cluster.expect_status(feature_level=golden.LOWEST_SERVED_LEVEL)
+        self.check_everything("at its own level")
+        golden.upgrade_now(self.cluster)
 
     def check_everything(self, when):
         super().check_everything(when)
@@ -256,9 +392,11 @@ class Level23(FifthRelease):
 
 
 class DriveMarks(unittest.TestCase):
-    def start(self, **options):
-        cluster = StoredCluster(Level23.archive, certificates_expire=True, nodes=3, **options)
+    def start(self, before_start=lambda cluster: None):
+        cluster = StoredCluster(Level23.archive, nodes=3)
         self.addCleanup(cluster.close)
+        before_start(cluster)
+        cluster.start_all()
         return cluster
 
     def test_the_marks_and_the_checked_counts_spare_every_node_the_full_check(self):
@@ -281,18 +419,18 @@ class DriveMarks(unittest.TestCase):
         cluster.wait_for_repair(1)
         cluster.wait_healthy()
         cluster.kill(1)
-        golden.ledger_of(cluster.manifest["objects"]).verify(cluster.boto3(3), "without n1")
+        cluster.ledger.verify(cluster.boto3(3), "without n1")
 
 
 class Membership(unittest.TestCase):
     def test_a_node_joins_with_a_stored_token(self):
-        cluster = StoredCluster("join_130ee9f.tar.xz", certificates_expire=True, nodes=1)
+        cluster = StoredCluster("join_130ee9f.tar.xz", nodes=1)
         self.addCleanup(cluster.close)
+        cluster.start_all()
         cluster.run("node", "join", "--token", cluster.base / "token", "--data", cluster.dir / "n2")
         cluster.nodes += 1
         cluster.start_all()
-        ledger = golden.ledger_of(cluster.manifest["objects"])
-        ledger.verify(cluster.boto3(2), "through the new node")
+        cluster.ledger.verify(cluster.boto3(2), "through the new node")
 
     def test_the_members_file_names_a_node_that_the_configuration_lacks(self):
         base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

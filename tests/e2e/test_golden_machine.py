@@ -6,7 +6,6 @@ single sign-on that 3e47e8f2 stored."""
 import hashlib
 import os
 import shutil
-import subprocess
 import time
 import unittest
 from unittest import mock
@@ -20,8 +19,6 @@ from iam_clients import client
 from observe import only_a_drive_may_fail
 from pool_fixtures import label_of, wait_for_pools
 from sigv4 import EMPTY, Raw, Signer
-
-STORED_LEVEL = 5
 
 
 def lose_metadata(machine):
@@ -40,13 +37,13 @@ class MachineTest(unittest.TestCase):
     def start_and_verify(self, when):
         self.machine.start()
         status = self.machine.wait_for_status(only_a_drive_may_fail, state="healthy")
+        self.assertEqual(status["feature_level"], golden.NEWEST_LEVEL)
         s3 = self.machine.boto3()
         self.ledger.verify(s3, when)
         listed = s3.list_objects_v2(Bucket=golden.BUCKET)["Contents"]
         self.assertCountEqual([(golden.BUCKET, entry["Key"]) for entry in listed],
                               self.ledger.objects.keys())
         self.ledger.put(s3, golden.BUCKET, when, harness.Pattern(when, 100 * harness.KIB))
-        return status
 
 
 class StoredMachine(MachineTest):
@@ -68,21 +65,10 @@ class StoredMachine(MachineTest):
         self.machine.run("kms", "init", "--config", self.machine.config)
         put()
 
-    def check_that_encryption_needs_the_upgrade(self):
-        command = [harness.BINARY, "server", *self.machine.points]
-        done = subprocess.run(command, env={"PREDASTORE_ENCRYPTION": "on"}, capture_output=True,
-                              text=True, timeout=120, check=False)
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("PREDASTORE_ENCRYPTION=on requires feature level 10", done.stderr)
-
     def test_a_machine_created_with_three_drives_survives_the_loss_of_each(self):
         self.unpack("machine_fc19f5f.tar.xz")
         machine = self.machine
-        self.check_that_encryption_needs_the_upgrade()
-        self.assertEqual(self.start_and_verify("after the upgrade")["feature_level"], STORED_LEVEL)
-        machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
-        harness.wait_for("the feature level rises",
-                         lambda: machine.wait_healthy()["feature_level"] > STORED_LEVEL, 60)
+        self.start_and_verify("after the upgrade")
         self.enable_encryption()
         for point in machine.points:
             machine.wait_for_status(only_a_drive_may_fail, state="healthy")
@@ -112,7 +98,8 @@ class RecoveredMachine(MachineTest):
     def assert_rejected(self, snapshot, message):
         lose_metadata(self.machine)
         shutil.copytree(self.machine.root / snapshot, self.meta)
-        self.assertFalse(self.machine.try_start())
+        self.machine.spawn()
+        self.machine.wait_for_exit()
         self.machine.expect_log(message)
 
     def test_the_encrypted_journal_restores_changes_after_the_checkpoint(self):
@@ -150,6 +137,8 @@ def has_all_shards(placement):
 
 
 class EncryptedKeysTest(unittest.TestCase):
+    is_held = False  # whether the archive stores a hold below the lowest served level
+
     def unpack(self, archive, drives):
         self.machine = golden.GoldenMachine(drives)
         self.addCleanup(self.machine.close)
@@ -158,6 +147,8 @@ class EncryptedKeysTest(unittest.TestCase):
 
     def start(self):
         self.machine.start()
+        if self.is_held:
+            golden.release_hold(self.machine)
         return self.machine.wait_for_status(only_a_drive_may_fail, state="healthy")
 
     def check_secrets_and_objects(self):
@@ -172,6 +163,7 @@ class EncryptedKeysTest(unittest.TestCase):
 
 class PooledMachine(EncryptedKeysTest):
     """Stored by `golden.py pooled`. Its last three drives are in the pool hdd."""
+    is_held = True
 
     def setUp(self):
         self.unpack("machine_c78174e5.tar.xz", drives=6)
@@ -203,21 +195,27 @@ class PooledMachine(EncryptedKeysTest):
         for drive in report["drives"]:
             self.assertGreaterEqual(drive["scrub"]["last_pass"]["age_seconds"], age_seconds)
 
-    def test_the_stored_state_applies_before_and_after_the_level_rises(self):
+    def test_the_stored_state_applies_after_the_upgrade(self):
         machine = self.machine
         for name, header in (("drive.id", "drive 2"), ("drives.list", "drives 3"),
                              ("drives.map", "drive map 2")):
             text = harness.find_files(machine.root / "mnt", name)[-1].read_text()
             self.assertEqual(text.splitlines()[0], f"predastore {header}")
-        self.assertEqual(self.start()["feature_level"], 22)
+        self.start()
         self.check_scrub_records()
         self.check_secrets_and_objects()
         self.check_shared_domain()
-        machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
-        machine.wait_for_status(lambda status: status.get("feature_level", 0) > 22)
         self.assertFalse(machine.report("cluster show")["list_own_buckets"])
         self.check_pools()
         self.check_secrets_and_objects()
+
+    def test_the_stored_journal_restores_it(self):
+        machine = self.machine
+        lose_metadata(machine)
+        machine.run("meta", "restore", "--from-drives", "--yes", "--config", machine.config)
+        self.start()
+        self.check_secrets_and_objects()
+        self.check_pools()
 
     def test_the_other_drives_restore_the_keys_and_the_pool_of_lost_drives(self):
         """The drive list is lost with the first drive, so only the drive map names the pool."""
@@ -261,7 +259,8 @@ class SecuredMachine(EncryptedKeysTest):
         machine.expect_log("PREDASTORE_RECOVERY_SECRET_FILE")
         self.supply_secret()
         self.check_encrypted_ca_key()
-        self.start()
+        self.assertEqual(self.start()["feature_level"], golden.LOWEST_SERVED_LEVEL)
+        self.ledger.put(machine.boto3(), golden.BUCKET, "new", harness.Pattern(1, 100_000))
         self.check_secrets_and_objects()
 
     def test_the_kit_in_the_metadata_restores_lost_keys(self):

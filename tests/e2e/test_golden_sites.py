@@ -42,7 +42,7 @@ class SitesTest(SiteTest):
 
 
 class StoredSites(SitesTest):
-    archive = "sites_23dc52b.tar.xz"
+    archive, level = "sites_23dc52b.tar.xz", golden.NEWEST_LEVEL
 
     def setUp(self) -> None:
         super().setUp()
@@ -70,6 +70,8 @@ class StoredSites(SitesTest):
     def test_both_copies_receive_their_backlog_once(self) -> None:
         first = self.site(StoredSite, name="first")
         self.standby.catch_up()
+        for site in (first, self.second):
+            site.expect_status(feature_level=self.level)
         self.assertEqual(contents(self.copy), self.rounds["three"]["contents"])
         pair = Pair(first, self.second.store(), PUSHED, exists=True)
         pair.assert_equal()
@@ -136,7 +138,7 @@ class FirstSite(SitesTest):
 class Level23Sites(ReleasedSites):
     """Both copies pause unless the other site's timeline contains their stored position."""
 
-    archive = "sites_3e47e8f2.tar.xz"
+    archive, level = "sites_3e47e8f2.tar.xz", golden.LOWEST_SERVED_LEVEL
 
     def test_the_standby_pauses_after_a_rollback_of_its_source(self) -> None:
         self.second.stop()

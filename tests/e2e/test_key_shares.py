@@ -16,8 +16,7 @@ class UpgradedMachine(test_golden_machine.MachineTest):
         machine = self.machine
         self.saved = [point / "metadata/node" for point in machine.points]
         shutil.move(machine.points[0] / "root_key.toml", machine.root)
-        self.start_and_verify("before the upgrade")
-        machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
+        self.start_and_verify("after the upgrade")
         machine.wait_for_problem("plaintext", code="secrets_predate_sealing")
         self.wait_encrypted()
 

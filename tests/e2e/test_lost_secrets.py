@@ -49,9 +49,8 @@ class UpgradedMachine(unittest.TestCase):
         manifest = golden.unpack("machine_c78174e5.tar.xz", machine.root)
         config, secret = ("--config", machine.config), machine.root / "secret"
         machine.start()
+        golden.release_hold(machine)
         machine.wait_healthy()
-        machine.run("cluster", "set", "--upgrade", "now", *config)
-        machine.wait_for_status(lambda status: status.get("feature_level", 0) > 22)
         machine.run("secret", "create", secret, *config)
         machine.run("secret", "confirm", secret, *config)
         machine.run("kms", "rotate", "default", "--wait", *config)

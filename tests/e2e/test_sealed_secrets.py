@@ -155,7 +155,6 @@ class ReleasedBackup(test_golden_machine.MachineTest):
         self.start_and_verify("after the restore")
         secret = machine.env["AWS_SECRET_ACCESS_KEY"].encode()
         self.assertIn(secret, expanded(backup))
-        run("cluster", "set", "--upgrade", "now")
         machine.wait_for_problem("plaintext", code="secrets_predate_sealing")
         harness.wait_for("all is sealed", lambda: "are sealed" in run("meta", "backup", backup), 60)
         self.assertNotIn(secret, expanded(backup))
