@@ -78,9 +78,6 @@ class Migration:
                 f"access_key_id = {stores.ACCESS_KEY}\nsecret_access_key = {stores.SECRET_KEY}\n"
             )
         (destination.directory / "rclone.conf").write_text("".join(sections))
-        # A new cluster needs a moment to reach the feature level of imports.
-        plan = self._import("plan", source.endpoints[0], "predastore-bench=unused", "--quick")
-        destination.wait_until("accept imports", lambda: self._run(plan).returncode == 0)
 
     def fill_source(self, bucket: str, size: str, objects: int, concurrency: int) -> None:
         fill(self.source, self.binary, bucket, size, objects, concurrency)

@@ -11,7 +11,6 @@ Exits with 1 if Predastore misses a goal. A run takes about 12 minutes on two co
 import argparse
 import concurrent.futures
 import contextlib
-import functools
 import math
 import os
 import random
@@ -42,7 +41,6 @@ LAG_COLUMNS = "Highest PUTs/s", "Load, PUTs/s", "Median lag, s", "Maximum", "Rep
 GROWTH_MAX_MIB = 24  # Two clusters with the same load differ by a write buffer or so.
 PROBE_TIMEOUT_SECONDS = 60
 IDLE_BUCKETS = 20
-FEATURE_LEVEL = 17  # of both modes
 MODES: tuple[type[Standby | Push], ...] = (Standby, Push)
 
 
@@ -67,9 +65,6 @@ class Lab:
         site, binary = self.site, self.options.binary
         store = stores.Minio(site) if is_minio else stores.PredastoreCluster(site, name, binary)
         store.wait_until_writable(binary)
-        if not is_minio:
-            status = functools.partial(copiers.Admin(store).call, "GET", "/v1/status")
-            store.wait_until("upgrade", lambda: status().get("feature_level", 0) >= FEATURE_LEVEL)
         return store
 
     def put(self, store: stores.Store, bucket: str, *load: str) -> float:

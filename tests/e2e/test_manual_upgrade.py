@@ -2,11 +2,11 @@
 """Follows the upgrade guide with Debian packages, on three machines with systemd and HTTPS."""
 
 import pathlib
-import re
 import shutil
 import tempfile
 import unittest
 
+import golden
 import harness
 import installed
 import manual
@@ -16,22 +16,19 @@ from booted_shell import BootedShell, create_network
 from test_documents import INSTALL
 
 GUIDE = "guides/upgrade.md"
-RELEASE, RELEASE_LEVEL = "c78174e5", 22
+RELEASE, RELEASE_LEVEL = old_release.LAST_RELEASE, golden.LOWEST_SERVED_LEVEL
 
 
 @unittest.skipIf(installed.why_not(), installed.why_not())
 class Upgrade(unittest.TestCase):
     def setUp(self) -> None:
         with outcomes.setup(f"build {RELEASE}"):
-            program = old_release.build(RELEASE)
+            old_release.build(RELEASE)
         out = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        options = ("--build", program.parent, "--out", out, "--fast", "--native")
-        source = old_release.checkout(RELEASE)
-        # The old script copies the licences of Boost's backports, which are not installed.
-        bundle = source / "packaging/bundle.py"
-        bundle.write_text(re.sub(r'"libboost[^"]*-dev", ', "", bundle.read_text()))
-        installed.run(source / "scripts/package", *options)
-        packages = {"old": next(out.glob("*.deb")), "new": installed.make_package(out / "new")}
+        packages = {
+            "old": old_release.package(RELEASE, out / "old"),
+            "new": installed.make_package(out / "new"),
+        }
         harness.enter_ethernet()
         create_network(self)
         self.nodes = first, *others = [BootedShell(self, number) for number in (1, 2, 3)]
@@ -39,7 +36,8 @@ class Upgrade(unittest.TestCase):
             for version, package in packages.items():
                 shutil.copy(package, node.directory / f"predastore_{version}_amd64.deb")
             # Answers apt's questions. Without package lists and a manual index, it is faster.
-            node.values["apt-get"] = "apt-get --yes --allow-downgrades"
+            # Between releases, both packages have the same version.
+            node.values["apt-get"] = "apt-get --yes --allow-downgrades --reinstall"
             node.run("mount -t tmpfs none /var/lib/apt/lists; rm -f /var/lib/man-db/auto-update")
             node.run("apt-get install ./predastore_old_amd64.deb")
         first.create_cluster()
@@ -50,7 +48,6 @@ class Upgrade(unittest.TestCase):
             node.run(join)
         first.wait(check)
         for node in self.nodes:
-            node.values["config check"] = "config check /etc/predastore/predastore.toml"  # 0.6.0
             node.enable_https()
         self.s3, self.ledger = first.boto3(), harness.Ledger()
         self.s3.create_bucket(Bucket="photos")

@@ -1,38 +1,38 @@
 #!/usr/bin/env python3
-"""Upgrades a running service from the Debian package of release 0.2.0 to the current package."""
+"""Upgrades a running service from the Debian package of the previous release to the current one."""
 import json
 import os
 import shutil
 import unittest
 
 import booted
+import golden
 import harness
 import old_release
 import outcomes
 from installed import make_package, make_roots, run, why_not
 
-RELEASE = "fc19f5f"
+RELEASE = old_release.LAST_RELEASE
 ADDRESS = "10.0.0.1"
 OBJECTS = {"inline": harness.Pattern(1, harness.KIB), "sharded": harness.Pattern(2, harness.MIB)}
 
 
-@unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "compiles 0.2.0; scripts/soak runs it")
+@unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "compiles a release; scripts/soak runs it")
 @unittest.skipIf(why_not(), why_not())
 class PackageUpgrade(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         with outcomes.setup(f"build {RELEASE}"):
-            program = old_release.build(RELEASE)
+            old_release.build(RELEASE)
         base, roots = make_roots(cls, ["machine"])
         cls.root = roots["machine"]
-        # The old rules copy the licence of each package in `linked`, but Boost's is not installed.
-        run(old_release.checkout(RELEASE) / "scripts/package", "--build", program.parent, "--out",
-            base / "old", env=os.environ | {"MAKEFLAGS": "linked=libcli11-dev"})
-        shutil.copy(next((base / "old").glob("*.deb")), cls.root / "tmp/old.deb")
+        shutil.copy(old_release.package(RELEASE, base / "old"), cls.root / "tmp/old.deb")
         shutil.copy(make_package(base / "new"), cls.root / "tmp/new.deb")
 
     def install(self, package):
-        return self.machine.run("apt-get", "--yes", "--no-install-recommends", "install", package)
+        """Between releases, both packages have the same version."""
+        return self.machine.run("apt-get", "--yes", "--no-install-recommends", "--reinstall",
+                                "install", package)
 
     def aws(self, *words):
         return self.machine.run(
@@ -60,7 +60,7 @@ class PackageUpgrade(unittest.TestCase):
         before = configuration.read_text()
 
         printed = self.install("/tmp/new.deb")
-        self.assertIn("1 upgraded", printed)
+        self.assertRegex(printed, r"Unpacking predastore \(.*\) over")
         self.assertIn("systemctl restart predastore", printed)
         self.assertEqual(machine.run("predastore", "version"), run(harness.BINARY, "version"))
         self.assertEqual(configuration.read_text(), before)
@@ -72,10 +72,8 @@ class PackageUpgrade(unittest.TestCase):
         self.assert_objects_are_intact()
 
         machine.run("predastore", "cluster", "set", "--upgrade", "now")
-        machine.wait_for_status(lambda status: status["feature_level"] >= 8)
+        machine.wait_for_status(feature_level=golden.NEWEST_LEVEL)
         self.assert_objects_are_intact()
-        self.aws("s3api", "put-bucket-versioning", "--bucket", "kept",
-                 "--versioning-configuration", "Status=Enabled")
 
 
 if __name__ == "__main__":
