@@ -140,7 +140,6 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::node_set_changed:
     case Reason::setting_changed:
     case Reason::job_superseded:
-    case Reason::encryption_needs_upgrade:
     case Reason::job_exists:
     case Reason::none: break;
   }

@@ -103,9 +103,6 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
      "the setting was changed concurrently; retry the request"},
     {Reason::job_superseded, Conflict, "a later job does the same", Match::exact,
      "a later job has superseded this job; see `predastore job ls`"},
-    {Reason::encryption_needs_upgrade, InvalidArgument,
-     "PREDASTORE_ENCRYPTION=on requires feature level 10. Upgrade all nodes without this variable, "
-     "run `predastore cluster set --upgrade now`, and then set it"},
     {Reason::job_exists, AlreadyExists, "job ", Match::prefix,
      "job {} is already doing this; see `predastore job ls`"},
 });

@@ -74,7 +74,6 @@ enum class Reason : std::uint8_t {
   node_set_changed,
   setting_changed,
   job_superseded,
-  encryption_needs_upgrade,
   job_exists,  // argument: its id
 };
 

@@ -74,9 +74,6 @@ TEST(Reasons, released_texts_do_not_change) {
       {Reason::node_set_changed, "Conflict: another node was removed meanwhile; look again"},
       {Reason::setting_changed, "Conflict: the setting is not what was expected"},
       {Reason::job_superseded, "Conflict: a later job does the same"},
-      {Reason::encryption_needs_upgrade,
-       "InvalidArgument: PREDASTORE_ENCRYPTION=on requires feature level 10. Upgrade all nodes "
-       "without this variable, run `predastore cluster set --upgrade now`, and then set it"},
       {Reason::job_exists, "AlreadyExists: job "},
   };
   for (const auto& [reason, text] : released) EXPECT_EQ(make_error(reason).to_string(), text);

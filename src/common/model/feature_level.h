@@ -6,9 +6,9 @@ namespace predastore {
 
 // What the nodes of a cluster may use with each other: on the wire, in the metadata log and on
 // disk. A cluster's level is replicated. It rises only when all of its nodes know the next one, and
-// never falls. Everything new between nodes asks first whether the cluster has reached its level;
-// below it, nodes behave exactly as the builds before did, so that all replicas agree and an old
-// log replays as it was. docs/compatibility.md lists what each level brought.
+// never falls. Everything new between nodes asks first whether the cluster has reached its level.
+// The state machine applies each command by the rules of the level at that time, so that an old log
+// replays as it was. All other code assumes kLowestServedLevel; see docs/internals/upgrades.md.
 enum class FeatureLevel : std::uint32_t {
   first = 1,   // every build up to commit 1a3e147, which knew no levels
   second = 2,  // the first one that is counted
@@ -36,35 +36,28 @@ enum class FeatureLevel : std::uint32_t {
   twenty_fourth = 24,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel =
-    FeatureLevel::twenty_fourth;  // the highest known
+// The highest that this build knows.
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_fourth;
 // That of the previous release. Below it, a node only takes part in the upgrade.
 inline constexpr FeatureLevel kLowestServedLevel = FeatureLevel::twenty_third;
 
-// The level that each feature requires. Code compares with these names, not with numbers.
+// The level that each feature requires. Code compares with these names, not with numbers. Those up
+// to kLowestServedLevel are for the state machine, and for code that runs before the level is
+// known.
 namespace feature {
 inline constexpr FeatureLevel kBase = FeatureLevel::first;
-inline constexpr FeatureLevel kOperators = FeatureLevel::second;
 inline constexpr FeatureLevel kStoredLevel = FeatureLevel::second;
 inline constexpr FeatureLevel kBucketDocuments = FeatureLevel::second;
 inline constexpr FeatureLevel kStrictRepair = FeatureLevel::second;
 inline constexpr FeatureLevel kUploadExpiry = FeatureLevel::second;
 inline constexpr FeatureLevel kBucketUsage = FeatureLevel::third;
 inline constexpr FeatureLevel kAtomicTopology = FeatureLevel::third;
-inline constexpr FeatureLevel kOldRingQuery = FeatureLevel::third;
-inline constexpr FeatureLevel kMoreChecksums = FeatureLevel::third;
 inline constexpr FeatureLevel kLaterOverwriteTime = FeatureLevel::third;
 inline constexpr FeatureLevel kShardsByDrive = FeatureLevel::fourth;
-inline constexpr FeatureLevel kDriveReuse = FeatureLevel::fourth;
-inline constexpr FeatureLevel kLoopConnections = FeatureLevel::fifth;
 inline constexpr FeatureLevel kAutomaticCopies = FeatureLevel::fifth;
 inline constexpr FeatureLevel kExactOverwriteTime = FeatureLevel::sixth;
 inline constexpr FeatureLevel kPartQuotaCredit = FeatureLevel::sixth;
-inline constexpr FeatureLevel kShardRelay = FeatureLevel::sixth;
 inline constexpr FeatureLevel kInitialAdministrators = FeatureLevel::sixth;
-inline constexpr FeatureLevel kSelfRenewal = FeatureLevel::sixth;
-inline constexpr FeatureLevel kDriveForwarding = FeatureLevel::seventh;
-inline constexpr FeatureLevel kOrderedObjectIds = FeatureLevel::seventh;
 inline constexpr FeatureLevel kAccessControl = FeatureLevel::seventh;
 inline constexpr FeatureLevel kVersioning = FeatureLevel::eighth;
 inline constexpr FeatureLevel kObjectLock = FeatureLevel::eighth;
@@ -73,12 +66,6 @@ inline constexpr FeatureLevel kLifecycle = FeatureLevel::eighth;
 inline constexpr FeatureLevel kStorageClasses = FeatureLevel::eighth;
 inline constexpr FeatureLevel kBucketRestore = FeatureLevel::eighth;
 inline constexpr FeatureLevel kDistributedRepair = FeatureLevel::eighth;
-inline constexpr FeatureLevel kNodeMaintenance = FeatureLevel::eighth;
-inline constexpr FeatureLevel kReplicaReads = FeatureLevel::eighth;
-inline constexpr FeatureLevel kLargeClusterDefaults = FeatureLevel::eighth;
-inline constexpr FeatureLevel kDistributedMigration = FeatureLevel::ninth;
-inline constexpr FeatureLevel kConsole = FeatureLevel::ninth;
-inline constexpr FeatureLevel kLiveActivity = FeatureLevel::ninth;
 inline constexpr FeatureLevel kTcpLane = FeatureLevel::ninth;
 inline constexpr FeatureLevel kEncryption = FeatureLevel::tenth;
 inline constexpr FeatureLevel kImport = FeatureLevel::eleventh;
@@ -87,54 +74,29 @@ inline constexpr FeatureLevel kConversion = FeatureLevel::twelfth;
 inline constexpr FeatureLevel kPlacementCheck = FeatureLevel::twelfth;
 inline constexpr FeatureLevel kAccountQuotas = FeatureLevel::thirteenth;
 inline constexpr FeatureLevel kNoncurrentTime = FeatureLevel::thirteenth;
-inline constexpr FeatureLevel kDefaultPartChecksum = FeatureLevel::thirteenth;
 inline constexpr FeatureLevel kRecoveryMark = FeatureLevel::thirteenth;
-inline constexpr FeatureLevel kMetadataJournal = FeatureLevel::fourteenth;
-inline constexpr FeatureLevel kImportMarks = FeatureLevel::fourteenth;
-inline constexpr FeatureLevel kMinioProfile = FeatureLevel::fourteenth;
-inline constexpr FeatureLevel kMinioAdmin = FeatureLevel::fourteenth;
-inline constexpr FeatureLevel kShardLane = FeatureLevel::fifteenth;
 inline constexpr FeatureLevel kChangeFeed = FeatureLevel::sixteenth;
 inline constexpr FeatureLevel kStandby = FeatureLevel::seventeenth;
 inline constexpr FeatureLevel kReplication = FeatureLevel::seventeenth;
 inline constexpr FeatureLevel kLineageRecheck = FeatureLevel::eighteenth;
-inline constexpr FeatureLevel kHealthReports = FeatureLevel::nineteenth;
-inline constexpr FeatureLevel kScrubControl = FeatureLevel::nineteenth;
-inline constexpr FeatureLevel kGatewaySettings = FeatureLevel::nineteenth;
-inline constexpr FeatureLevel kJournalGuard = FeatureLevel::twentieth;
-inline constexpr FeatureLevel kAddressCandidates = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kSwitchover = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kConsistentPromotion = FeatureLevel::twentieth;
-inline constexpr FeatureLevel kResumedCopies = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kAdaptiveReplication = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kAdaptiveDelivery = FeatureLevel::twentieth;
-inline constexpr FeatureLevel kDirectoryImport = FeatureLevel::twenty_first;
-inline constexpr FeatureLevel kMinioTargets = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kFinalRevocation = FeatureLevel::twenty_first;
-inline constexpr FeatureLevel kAccountLimits = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kSealedSecrets = FeatureLevel::twenty_first;
-inline constexpr FeatureLevel kKeyBundles = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kBalancing = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kPools = FeatureLevel::twenty_second;
-inline constexpr FeatureLevel kAdministration = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kStrictSenders = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kRecoverySecret = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStrictZones = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;
 // A job stores that its pass has been clean so far, so a new leader need not repeat the pass.
 inline constexpr FeatureLevel kCleanPasses = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kSingleSignOn = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kTimeline = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kLostMasterKeys = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kRevokedNames = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kMinioMove = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kOwnBucketListing = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
-inline constexpr FeatureLevel kMfaDeleteElement = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kLostPartCheck = FeatureLevel::twenty_third;
 }  // namespace feature
 

@@ -54,7 +54,7 @@ struct Cluster {
   std::string first_account{};
   std::uint64_t identity_generation = 0;
   std::vector<std::string> master_keys{};  // names
-  std::optional<bool> encrypts{};          // by default; older releases omit it
+  std::optional<bool> encrypts{};          // by default
   std::optional<std::string> demotion{};   // its id, while the cluster rejects writes
   std::optional<std::string> reopening{};  // the id of a request to undo the demotion
 };

@@ -77,11 +77,12 @@ Result<void> defer_drives(const std::set<std::string>& directories,
                           std::vector<shard::DrivePart>& parts) {
   std::erase_if(parts, [&](const auto& part) { return directories.contains(part.at.directory); });
   if (parts.empty())
-    return make_error(ErrorCode::Conflict,
-                      "the node needs a drive without a pool until the upgrade is finalized");
+    return make_error(
+        ErrorCode::Conflict,
+        "the node needs a drive without a pool until the cluster has raised its level");
   for (const std::string& directory : directories)
     telemetry::log_warn(
-        "skipped a new drive with a pool. Finalize the upgrade, then restart the node",
+        "skipped a new drive with a pool. Restart the node when the cluster has raised its level",
         {{"place", directory}});
   return {};
 }
@@ -217,8 +218,7 @@ void Node::open_drive_tasks() {
 
 const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 
-// Makes the copies follow the node's drives and erasure coding scheme until Copies::close(). Must
-// not start below kLowestServedLevel: an old release may ignore new copies.
+// Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
 Task<void> Node::follow_drives() {
   const auto space = co_await metadata_env_.files.space(config().data_dir);
   const std::uint64_t file_system = space ? space->failure_domain() : 0;

@@ -403,7 +403,6 @@ TEST(FullChecks, a_node_without_a_replica_needs_none_until_its_clock_jumps) {
   EXPECT_EQ(cluster.count_unnoticed(3), 0U);
   EXPECT_EQ(cluster.full_checks(3), 0U);
   EXPECT_FALSE(cluster.node(3).state().is_initialised());
-  EXPECT_EQ(cluster.node(3).cluster_level(), kBuildFeatureLevel);
   cluster.step_clock(3);
   cluster.wait_for("a check", [&] { return cluster.full_checks(3) > 0; });
 }

@@ -21,7 +21,7 @@ class SimulatedJournal : public ObjectCluster {
   cluster::JournalHealth health() {
     const auto fetched =
         run(node(gateway_).features().journal->fetch_health(scheduler_.now() + 2s));
-    return fetched && *fetched ? **fetched : cluster::JournalHealth{};
+    return fetched ? *fetched : cluster::JournalHealth{};
   }
   std::size_t leader() { return node(gateway_).replica().status().leader.value().value() - 1; }
   static bool is_journal_file(const std::string& path) {

@@ -81,7 +81,7 @@ class CommandMachine {
 // Applies the cluster's rule for claims to one token.
 struct TokenRegistry final : procedures::JoinSite {
   Result<void> check() override { return {}; }
-  Result<void> prepare(const std::string& /*config_file*/) override { return {}; }
+  Result<void> prepare() override { return {}; }
   Result<std::string> claim(const std::string& /*config_file*/,
                             const std::string& machine) override {
     if (is_revoked) return make_error(ErrorCode::Conflict, "the token was revoked");

@@ -60,7 +60,7 @@ Result<void> AccountEditor::put_principal(Kind kind, const std::string& name,
     PREDA_CHECK(access::set_sso_group(transaction_, entity, *settings.sso_group));
   }
   if (settings.enabled.has_value()) {
-    PREDA_CHECK(access::set_user_enabled(transaction_, entity, *settings.enabled));
+    access::set_user_enabled(transaction_, entity, *settings.enabled);
   }
   return save(std::move(entity));
 }

@@ -126,15 +126,6 @@ bool declares_notifications(const api::Manifest& manifest) {
          });
 }
 
-api::Manifest without_notifications(api::Manifest manifest) {
-  manifest.targets.reset();
-  for (auto& [name, bucket] : manifest.buckets) {
-    bucket.notifications.reset();
-    bucket.keep_changes = bucket.backlog_limit = bucket.when_full = std::nullopt;
-  }
-  return manifest;
-}
-
 Result<std::vector<events::Rule>> declared_rules(const JsonMap<api::NotificationRule>& declared,
                                                  std::string_view region,
                                                  std::string_view account) {

@@ -16,7 +16,6 @@ Differences compare_feed_settings(const FeedSettings& current, const FeedSetting
 
 // Whether the manifest has targets, notification rules or feed options.
 bool declares_notifications(const api::Manifest& manifest);
-api::Manifest without_notifications(api::Manifest manifest);
 
 // The targets, notification rules and feed options of a manifest. Errors as of apply_manifest().
 class DeclaredNotifications {

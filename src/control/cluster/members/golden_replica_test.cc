@@ -12,6 +12,7 @@
 #include "cluster/members/member_replica.h"
 #include "env/host.h"
 #include "env/run_task.h"
+#include "meta/client/requests.h"
 #include "meta/service/replicated_meta_service.h"
 #include "meta/testing/test_objects.h"
 #include "net/memory_transport.h"
@@ -219,11 +220,12 @@ class Writer {
     std::vector<ShardKey> damage{damaged_};
     expect(node_.run(service_.report_damage(std::move(damage), node_.soon())));
     expect(node_.run(service_.put_setting("key/AKIA", "secret", node_.soon())));
-    meta::DriveMark mark;
-    mark.drive.bytes.fill(std::byte{3});
-    mark.sequence = 77;
-    std::vector<meta::DriveMark> marks{mark};
-    expect(node_.run(service_.report_drives(NodeId{2}, std::move(marks), node_.soon())));
+    meta::pb::ReportDrives report;
+    report.set_node(2);
+    meta::pb::DriveMark& mark = *report.add_marks();
+    mark.set_drive(std::string(sizeof(DriveId), '\3'));
+    mark.set_sequence(77);
+    expect(node_.run(service_.submit(std::move(report), node_.soon())));
     NodeRecord fourth;
     fourth.node = NodeId{4};
     fourth.name = "n4";
@@ -336,9 +338,11 @@ class GoldenReplica : public ::testing::Test {
     EXPECT_EQ(repairs->front().damaged, std::vector<ShardRole>{ShardRole{2}});
     EXPECT_EQ(node.run(service.get_setting("key/AKIA", node.soon())).value(), "secret");
     EXPECT_EQ(node.run(service.get_setting("late", node.soon())).value(), "too");
-    const auto marks = node.run(service.drive_marks(NodeId{2}, node.soon()));
-    ASSERT_TRUE(marks && marks->size() == 1);
-    EXPECT_EQ(marks->front().sequence, 77U);
+    meta::pb::GetDriveMarks query;
+    query.set_node(2);
+    const auto marks = node.run(service.fetch(std::move(query), node.soon()));
+    ASSERT_TRUE(marks && marks->marks_size() == 1);
+    EXPECT_EQ(marks->marks(0).sequence(), 77U);
     const auto topology = node.run(service.topology(node.soon()));
     ASSERT_TRUE(topology);
     EXPECT_EQ(topology->nodes.size(), 4U);

@@ -144,7 +144,7 @@ access::Edit set_alice_enabled(bool is_enabled) {
   return [is_enabled](access::Transaction& txn) -> Result<void> {
     Entity user =
         access::get_entity(txn.state(), Entity::USER, kTestAccount, "alice").value()->entity();
-    PREDA_CHECK(access::set_user_enabled(txn, user, is_enabled));
+    access::set_user_enabled(txn, user, is_enabled);
     PREDA_CHECK(access::save_entity(txn, user));
     return {};
   };
