@@ -102,7 +102,7 @@ Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std
   const std::vector<std::string_view> verbs = path_segments(row.verbs);
   if (!verbs.empty() && std::ranges::count(verbs, call.parameters.back()) == 0)
     co_return make_error(ErrorCode::NotFound, "no such resource");
-  if (!row.options.is_for_upgrade && call.level_gate.is_below())
+  if (!row.options.is_for_upgrade && call.level_gate.is_probably_below())
     co_return meta::upgrade_pending_error();
   PREDA_CO_TRY(const bool is_supported,
                co_await call.meta.has_reached(row.options.feature, call.deadline()));

@@ -92,6 +92,10 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
     // The leader writes the journal again.
     if (request.retained_after && !request.objection && !gate.objection().empty()) gate.close({});
   }
+  // The journal of an old leader must count this node as down: it would store no fragment.
+  if (request.retained_after && parts_.state.is_initialised() &&
+      std::max(parts_.state.feature_level(), parts_.meta.known_level()) < kLowestServedLevel)
+    co_return make_error(ErrorCode::Unavailable, "the node waits for the upgrade of the cluster");
   const std::optional<JournalEnd> end = request.journal_end;
   Response response;
   if (request.flush.has_value() || request.leaving_node) {

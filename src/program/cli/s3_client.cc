@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "env/run_task.h"
+#include "node/startup/served_level.h"
 #include "s3client/client.h"
 
 namespace predastore::cli {
@@ -36,9 +37,10 @@ std::string S3Endpoint::url() const {
   return fmt::format("{}://{}", tls ? "https" : "http", address);
 }
 
-bool answers_http(ProductionHost& host, const S3Endpoint& endpoint) {
+bool has_started(ProductionHost& host, const S3Endpoint& endpoint) {
   const auto response = send_once(host, endpoint, {}, {"GET", "/"}, kProbeTimeout);
-  return response.has_value() && response->status < 500;
+  return response.has_value() &&
+         (response->status < 500 || response->body == node::kWaitingResponse);
 }
 
 Result<S3Answer> s3_request(ProductionHost& host, const S3Endpoint& endpoint,

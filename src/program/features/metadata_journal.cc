@@ -86,7 +86,7 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
       .config_path = host.options.config.path};
   auto& journal = registry.create<journal::Journal>(host.env, parts);
   shared.journal = &journal;
-  registry.upgrade_task(journal.guard());
+  registry.read_task(journal.guard());
   registry.tasks([&journal](TaskList& list) { journal.start(list); });
   registry.messages({Type::survey_drives, Type::list_fragments, Type::fetch_fragment,
                      Type::store_fragment, Type::remove_fragments, Type::journal_health},

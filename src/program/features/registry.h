@@ -57,14 +57,10 @@ class Registry {
     tasks([&worker, runs](TaskList& list) { list.start(worker, runs); });
   }
   void tasks(std::function<void(TaskList&)> starter) { starters_.push_back({std::move(starter)}); }
-  // A task that reads depend on. Only these run on a node with a read-only file system.
+  // A task that reads or a recovery depend on. Only these run on a node with a read-only file
+  // system, and before the node is in service.
   void read_task(auto& worker, bool runs = true) {
-    task(worker, runs);
-    starters_.back().serves_reads = true;
-  }
-  // A task that a leader needs before it responds at all. It runs at any feature level.
-  void upgrade_task(auto& worker) {
-    starters_.push_back({[&worker](TaskList& list) { list.start_now(worker); }, true});
+    starters_.push_back({[&worker, runs](TaskList& list) { list.start_now(worker, runs); }, true});
   }
   void job(JobKind kind, jobs::JobRunner::Work work) { runner_.handle(kind, std::move(work)); }
   void messages(std::initializer_list<rpc::MessageType> types, auto& handler) {

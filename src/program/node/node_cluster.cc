@@ -212,8 +212,8 @@ void Node::open_control_plane() {
                                         .account_id = config().s3_account_id,
                                         .lowest_served_level = lowest_served_level(),
                                         .is_read_only = is_read_only()};
-  parts.upgrades =
-      std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers, replica());
+  parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers,
+                                                       replica(), registry());
   parts.level_gate =
       std::make_unique<cluster::LevelGate>(env_, lowest_served_level(), state(), meta());
   parts.tasks.hold();

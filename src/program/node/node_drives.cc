@@ -99,7 +99,7 @@ Task<Result<void>> Node::open_drives() {
   if (!labelled.empty()) {
     const Result<void> opened = co_await open_state();  // open_metadata() handles a failure
     if (opened && parts_->state_machine->is_initialised() &&
-        parts_->state_machine->feature_level() < kLowestServedLevel) {
+        parts_->state_machine->feature_level() < feature::kPools) {
       PREDA_CO_CHECK(defer_drives(labelled, options.drives));
     }
   }

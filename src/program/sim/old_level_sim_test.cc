@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/upgrades/level_gate.h"
+#include "cluster/upgrades/upgrades.h"
 #include "meta/settings.h"
 #include "sim/testing/api_cluster.h"
 
@@ -158,6 +159,7 @@ TEST_F(OldLevelSim, one_command_raises_the_level_without_absent_nodes_and_remove
   ASSERT_TRUE(set(3, {.upgrade = "now", .upgrade_without = Names{"n3", "n5"}}));
   EXPECT_EQ(state(0).feature_level, kNew);
   EXPECT_EQ(cluster::member_ids(state(0).nodes).size(), 5U);
+  EXPECT_FALSE(node(1).upgrades().admit(NodeId{5}, rpc::MessageType::propose));
   restart({2, 4}, kNew);
   EXPECT_TRUE(write(2));
   EXPECT_TRUE(write(4));

@@ -60,6 +60,16 @@ TEST_F(Redundancy, writes_during_an_outage_survive_a_second_failure_and_are_conv
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
+TEST_F(Redundancy, a_migration_that_an_old_release_has_requested_is_started) {
+  start_with_bucket(3);
+  const auto& requests = meta::settings::kMigrationRequest;
+  ASSERT_TRUE(run(requests.put(meta(), 1, soon(), "b")));
+  EXPECT_TRUE(
+      holds_within(120s, [&] { return run(requests.list(meta(), soon())).value().empty(); }));
+  const auto jobs = run(meta().jobs(soon())).value();
+  EXPECT_EQ(std::ranges::count(jobs, JobKind::rs_migrate, &JobRecord::kind), 1);
+}
+
 TEST_F(Redundancy, no_conversion_starts_during_a_known_outage) {
   start_with_bucket(3);
   kill(2);

@@ -152,6 +152,16 @@ TEST_F(OldStandbySource, a_restore_during_the_wait_pauses_the_standby) {
   EXPECT_TRUE(has_arrived("/flat/kept"));
 }
 
+TEST_F(OldStandbySource, a_rollback_pauses_the_standby_before_the_upgrade_can_hide_it) {
+  start_and_wait();
+  rewrite_overviews(editing([](s3::origin::OverviewPage& page) {
+    page.position.clear();
+    page.cluster.recovery += "1";
+  }));
+  EXPECT_THAT(await_pause(), ::testing::HasSubstr("restored to an earlier state"));
+  EXPECT_TRUE(has_arrived("/flat/kept"));
+}
+
 TEST_F(OldStandbySource, a_source_without_overviews_is_listed_only_if_it_is_not_predastore) {
   put("/flat/kept");
   const admin::api::StartStandby request = source_.standby_request();

@@ -168,6 +168,7 @@ TEST(ObjectPut, ids_are_ordered_by_bucket_and_time) {
   TestStore test{3};
   const auto record = test.put("key", std::string{"x"}).value();
   EXPECT_TRUE(is_ordered_id(record.parts[0].object_id, Incarnation{77}));
+  EXPECT_FALSE(is_ordered_id(ObjectId::from(as_bytes(digest::sha256("b/key"))), Incarnation{77}));
 }
 
 TEST(ObjectPut, a_body_of_unknown_length_and_odd_pieces_is_stored_whole) {

@@ -4,6 +4,7 @@
 #include "admin/scrub_report.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/upgrades/level_gate.h"
 
 namespace predastore::admin {
 namespace {
@@ -17,8 +18,12 @@ Task<Result<api::DriveList>> reload_drives(const Call& call, api::ReloadDrives r
 }
 
 Task<Result<api::DriveList>> add_drive(const Call& call, api::AddDrive request) {
-  return call.drives(call.parameters[0],
-                     {DriveVerb::add, request.path, request.capacity_bytes, request.pool});
+  // A label would prevent the return to a release without pools.
+  if (request.pool && !call.level_gate.is_open())
+    co_return make_error(ErrorCode::Conflict,
+                         "cannot add a drive to a pool until this node has reached the leader");
+  DriveCall addition{DriveVerb::add, request.path, request.capacity_bytes, request.pool};
+  co_return co_await call.drives(call.parameters[0], std::move(addition));
 }
 
 Task<Result<api::DriveList>> replace_drive(const Call& call, api::DrivePath request) {

@@ -454,7 +454,7 @@ Task<Result<Response>> change_cluster(const Call& call, api::SetCluster request)
   others.upgrade.reset();
   others.upgrade_without.reset();
   if (!api::has_no_fields(others)) {
-    if (call.level_gate.is_below()) co_return meta::upgrade_pending_error();
+    if (call.level_gate.is_probably_below()) co_return meta::upgrade_pending_error();
     PREDA_CO_CHECK(co_await change_settings(call, std::move(others)));
   }
   PREDA_CO_CHECK(co_await upgrade.store(call));

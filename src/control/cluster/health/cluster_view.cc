@@ -173,10 +173,8 @@ UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::Clus
   return report;
 }
 
-// A feature that the cluster has not reached has nothing to check.
 bool has_run(const auto& result, const char* subject, ClusterReport& report) {
-  if (!result && result.error().code != ErrorCode::Unsupported)
-    report.unknown[subject] = failure_text(result.error());
+  if (!result) report.unknown[subject] = failure_text(result.error());
   return result.has_value();
 }
 
@@ -228,7 +226,8 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   if (report.state && answers.upgrade) {
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades.options());
     if (report.state->feature_level < kLowestServedLevel)
-      report.upgrade.obstacles = find_obstacles(*report.state, *answers.upgrade, answers.statuses);
+      report.upgrade.obstacles =
+          find_obstacles(*report.state, *answers.upgrade, answers.statuses, registry);
   }
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;

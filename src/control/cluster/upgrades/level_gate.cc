@@ -1,5 +1,7 @@
 #include "cluster/upgrades/level_gate.h"
 
+#include <utility>
+
 #include "meta/service/upgrade.h"
 
 namespace predastore::cluster {
@@ -7,7 +9,7 @@ namespace {
 
 constexpr Duration kAskTimeout = 5s;
 constexpr Duration kPauseWithoutLeader = 20ms;
-constexpr Duration kPauseBelow = 200ms;
+constexpr Duration kPauseBelow = 400ms;
 
 }  // namespace
 
@@ -16,8 +18,7 @@ Task<bool> LevelGate::open(StopSignal* stopping, std::function<void()> on_below)
     const Instant deadline = env_.clock.now() + kAskTimeout;
     const Result<bool> is_reached = co_await meta_.has_reached(lowest_, deadline);
     if (is_reached && *is_reached) break;
-    is_below_ = is_below_ || is_reached.has_value();
-    if (is_reached) on_below();
+    if (is_reached && !std::exchange(is_below_, true)) on_below();
     if (!co_await stopping->sleep_for(is_reached ? kPauseBelow : kPauseWithoutLeader))
       co_return false;
   }
@@ -35,6 +36,8 @@ Result<void> LevelGate::admit(rpc::MessageType type) const {
     case rpc::MessageType::read_index:
     case rpc::MessageType::snapshot:
     case rpc::MessageType::members:
+    case rpc::MessageType::fetch_keys:
+    case rpc::MessageType::fetch_sealing_keys:
     case rpc::MessageType::query:
     case rpc::MessageType::propose:
     case rpc::MessageType::pass_proposal: return {};

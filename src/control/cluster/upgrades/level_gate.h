@@ -20,7 +20,7 @@ class LevelGate {
       : env_(env), lowest_(lowest), state_(state), meta_(meta) {}
 
   // Asks the leader until the gate opens. False: `stopping` came first. Calls `on_below` after
-  // each response with a lower level.
+  // the first response with a lower level.
   Task<bool> open(StopSignal* stopping, std::function<void()> on_below);
 
   FeatureLevel lowest_level() const { return lowest_; }

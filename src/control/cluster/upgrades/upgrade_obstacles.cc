@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "cluster/members/registry.h"
+
 namespace predastore::cluster {
 namespace {
 
@@ -35,14 +37,16 @@ std::string name_nodes(const std::vector<std::string>& names, const char* one, c
 }  // namespace
 
 UpgradeObstacles find_obstacles(const meta::ClusterState& state, const meta::UpgradeRecord& record,
-                                const NodeStatuses& statuses) {
+                                const NodeStatuses& statuses, const Registry& registry) {
   UpgradeObstacles obstacles;
   obstacles.is_held = record.wish == meta::UpgradeWish::hold;
   for (const NodeRecord& node : state.nodes) {
     if (node.is_departed) continue;
     const auto status = statuses.find(node.node);
     if (status == statuses.end()) {
-      if (!record.is_excused(node.node, state.feature_level)) obstacles.absent.push_back(node.name);
+      if (!record.is_excused(node.node, state.feature_level) &&
+          !registry.has_unused_token(node.node))
+        obstacles.absent.push_back(node.name);
     } else if (status->second.feature_level < kBuildFeatureLevel) {
       obstacles.outdated.push_back(node.name);
     }

@@ -9,6 +9,8 @@
 
 namespace predastore::cluster {
 
+class Registry;
+
 // What keeps a cluster below kLowestServedLevel from raising its level. Only a node's present
 // response counts: one that reported this release earlier may have returned to its old package.
 struct UpgradeObstacles {
@@ -20,7 +22,7 @@ struct UpgradeObstacles {
 };
 
 UpgradeObstacles find_obstacles(const meta::ClusterState& state, const meta::UpgradeRecord& record,
-                                const NodeStatuses& statuses);
+                                const NodeStatuses& statuses, const Registry& registry);
 
 struct UpgradeProblem {
   ProblemCause cause;

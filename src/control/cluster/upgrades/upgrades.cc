@@ -13,7 +13,9 @@ namespace {
 
 constexpr Duration kLookTimeout = 10s;
 constexpr Duration kAskTimeout = 1500ms;
+constexpr Duration kUnservedInterval = 500ms;  // of the leader, while clients wait
 constexpr Duration kTransferTimeout = 2s;
+constexpr Duration kTransferPause = 10s;  // a leader accepts no command during an attempt
 
 std::uint32_t number_of(FeatureLevel level) { return static_cast<std::uint32_t>(level); }
 
@@ -28,21 +30,30 @@ meta::UpgradeFacts upgrade_facts(const meta::ClusterState& state) {
 }
 
 Upgrades::Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers,
-                   raft::Replica& replica)
+                   raft::Replica& replica, const Registry& registry)
     : PeriodicTask(env.clock, {.name = "upgrade", .interval = options.interval}),
       env_(env),
       options_(std::move(options)),
       meta_(meta),
       peers_(peers),
-      replica_(replica) {}
+      replica_(replica),
+      registry_(registry) {}
+
+Instant Upgrades::next_run(Instant now) {
+  return is_unserved_ ? now + kUnservedInterval : PeriodicTask::next_run(now);
+}
 
 Task<Result<void>> Upgrades::run_once() {
+  if (is_unserved_ && !peers_.self().is_leader() && env_.clock.now() < follower_looks_at_)
+    co_return Result<void>{};
+  follower_looks_at_ = env_.clock.now() + options_.interval;
   const Instant deadline = env_.clock.now() + kLookTimeout;
   PREDA_CO_TRY(auto record, co_await meta::load_upgrade(&meta_, deadline));
   PREDA_CO_TRY(const auto state, co_await meta_.cluster_state(deadline));
   if (is_stopping()) co_return Result<void>{};
   Result<void> led;
-  if (state.feature_level < options_.lowest_served_level)
+  is_unserved_ = state.feature_level < options_.lowest_served_level;
+  if (is_unserved_)
     led = co_await leave_unserved_level(state, &record, deadline);
   else if (peers_.self().is_leader() && !options_.is_read_only)
     led = co_await lead(state, &record, deadline);
@@ -75,7 +86,7 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
     PREDA_CO_CHECK(co_await meta::set_ready(&meta_, ready, deadline));
   }
   if (!plan.is_due) co_return Result<void>{};
-  co_return co_await raise(facts.level, plan.next, deadline);
+  co_return co_await raise(facts.level, plan.next, statuses, record, deadline);
 }
 
 // Runs on every node, so that each log says what the cluster waits for. `record` is the caller's.
@@ -86,7 +97,7 @@ Task<Result<void>> Upgrades::leave_unserved_level(meta::ClusterState state,
   if (is_stopping()) co_return Result<void>{};
   // An operator may have set a hold during the pings.
   PREDA_CO_TRY(*record, co_await meta::load_upgrade(&meta_, deadline));
-  UpgradeObstacles obstacles = find_obstacles(state, *record, statuses);
+  UpgradeObstacles obstacles = find_obstacles(state, *record, statuses, registry_);
   if (options_.is_read_only) obstacles = {};
   if (!obstacles.is_empty()) {
     const std::string text = describe(obstacles, state.feature_level).text;
@@ -99,24 +110,40 @@ Task<Result<void>> Upgrades::leave_unserved_level(meta::ClusterState state,
     co_return Result<void>{};
   }
   PREDA_CO_CHECK(co_await record_builds(statuses, record, deadline));
-  co_return co_await raise(state.feature_level, kBuildFeatureLevel, deadline);
+  co_return co_await raise(state.feature_level, kBuildFeatureLevel, statuses, record, deadline);
 }
 
 // Under a leader of their own release, the old nodes keep serving clients.
 Task<void> Upgrades::hand_over_to_earlier_release(NodeStatuses statuses) {
-  for (const auto& [node, status] : statuses) {
-    const raft::ReplicaStatus& replica = status.replica;
-    if (status.feature_level >= kBuildFeatureLevel || !replica.is_voter ||
-        !replica.failure.empty() || !replica.state_damage.empty())
+  if (env_.clock.now() < hands_over_at_) co_return;
+  const raft::GroupStatus group = replica_.group();
+  for (const raft::MemberStatus& each : group.members) {
+    const NodeId node = each.member.node;
+    const auto status = statuses.find(node);
+    const bool can_win = each.member.is_voter && each.is_heard && !each.is_state_damaged &&
+                         each.stored_index >= group.last_index;
+    if (!can_win || status == statuses.end() || status->second.feature_level >= kBuildFeatureLevel)
       continue;
-    if (!co_await replica_.transfer_leadership(node, env_.clock.now() + kTransferTimeout)) continue;
+    if (!co_await replica_.transfer_leadership(node, env_.clock.now() + kTransferTimeout)) {
+      hands_over_at_ = env_.clock.now() + kTransferPause;
+      continue;
+    }
     telemetry::log_info("left the leadership to a node of an earlier release",
                         {{"node", telemetry::node_name(node)}});
     co_return;
   }
 }
 
-Task<Result<void>> Upgrades::raise(FeatureLevel from, FeatureLevel to, Instant deadline) {
+// An excused node may return with its old package, so it is refused until the leader has seen its
+// build. `record` is the caller's.
+Task<Result<void>> Upgrades::raise(FeatureLevel from, FeatureLevel to, NodeStatuses statuses,
+                                   meta::UpgradeRecord* record, Instant deadline) {
+  for (const NodeId node : record->excused) {
+    if (!record->is_excused(node, from) || statuses.contains(node)) continue;
+    meta::NodeBuild& build = record->nodes[node];
+    if (build.name.empty() || build.level >= to) build = {"unknown", from};
+    PREDA_CO_CHECK(co_await meta::report_build(&meta_, node, build, deadline));
+  }
   PREDA_CO_CHECK(co_await meta_.raise_feature_level(from, to, deadline, options_.account_id));
   telemetry::log_info("raised the feature level of the cluster",
                       {{"from", number_of(from)}, {"to", number_of(to)}});

@@ -15,6 +15,8 @@
 
 namespace predastore::cluster {
 
+class Registry;
+
 struct UpgradeOptions {
   Duration interval = 5s;  // between looks
   Duration wait = 24h;     // see meta::plan_upgrade()
@@ -34,7 +36,7 @@ class Upgrades final : public PeriodicTask {
  public:
   // All outlive this.
   Upgrades(Environment env, UpgradeOptions options, meta::MetaService& meta, Peers& peers,
-           raft::Replica& replica);
+           raft::Replica& replica, const Registry& registry);
 
   const UpgradeOptions& options() const { return options_; }
   // Whether a node may have this done. Pings are always answered, and what belongs to the replicas'
@@ -43,13 +45,15 @@ class Upgrades final : public PeriodicTask {
 
  private:
   Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
   Task<Result<void>> lead(meta::ClusterState state, meta::UpgradeRecord* record, Instant deadline);
   Task<Result<void>> leave_unserved_level(meta::ClusterState state, meta::UpgradeRecord* record,
                                           Instant deadline);
   Task<void> hand_over_to_earlier_release(NodeStatuses statuses);
   Task<Result<void>> record_builds(NodeStatuses statuses, meta::UpgradeRecord* record,
                                    Instant deadline);
-  Task<Result<void>> raise(FeatureLevel from, FeatureLevel to, Instant deadline);
+  Task<Result<void>> raise(FeatureLevel from, FeatureLevel to, NodeStatuses statuses,
+                           meta::UpgradeRecord* record, Instant deadline);
   void note_refused(const meta::ClusterState& state, const meta::UpgradeRecord& record);
 
   Environment env_;
@@ -57,7 +61,12 @@ class Upgrades final : public PeriodicTask {
   meta::MetaService& meta_;
   Peers& peers_;
   raft::Replica& replica_;
+  const Registry& registry_;
+  // Only below the lowest served level.
+  bool is_unserved_ = false;
   std::string logged_obstacles_;
+  Instant follower_looks_at_{};
+  Instant hands_over_at_{};
   std::map<NodeId, std::string> refused_;  // and why
 };
 

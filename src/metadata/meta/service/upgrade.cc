@@ -97,7 +97,10 @@ bool is_upgrade_command(const pb::Command& command) {
     case pb::Command::kKeepAlive:
     case pb::Command::kPutNode:  // the leader must reach a node whose address has changed
     case pb::Command::kRaiseFeatureLevel: return true;
-    case pb::Command::kPutSetting: return command.put_setting().name().starts_with(kSettings);
+    case pb::Command::kPutSetting:
+      // A recovery is complete only with its cutoff.
+      return command.put_setting().name().starts_with(kSettings) ||
+             command.put_setting().name() == settings::kJournalCutoffName;
     default: return false;
   }
 }

@@ -319,7 +319,7 @@ int demo_start(const std::string& directory, std::uint32_t number) {
     ProductionHost host{1};
     const Instant deadline = host.environment().clock.now() + kReadyPatience;
     PREDA_TRY(const S3Endpoint endpoint, layout.s3_endpoint(number));
-    while (!answers_http(host, endpoint)) {
+    while (!has_started(host, endpoint)) {
       ::waitpid(pid, nullptr, WNOHANG);
       if (!running_server(layout, number))
         return make_error(ErrorCode::Unavailable,

@@ -18,10 +18,6 @@ Error drive_error_of(const AdminAnswer& answer) {
     const std::string prefix = std::string{name_of(code)} + ": ";
     if (message.starts_with(prefix)) return make_error(code, message.substr(prefix.size()));
   }
-  if (answer.status == 404)
-    return make_error(Unsupported,
-                      "the server's release does not support this request. Run the command on the "
-                      "node's machine, without --node");
   return make_error(answer.status >= 500 ? Internal : Unauthorized, message);
 }
 

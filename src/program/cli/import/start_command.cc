@@ -126,7 +126,7 @@ CommandResult<void> import_start(ImportClient& client, const ImportArguments& ar
   }
   PREDA_CHECK(check_buckets_of_keys(client, source, selection.mappings, keys));
   auto requests = import_requests(arguments, source, selection.mappings, keys);
-  if (named.buckets.empty() && before.supports_all_buckets) {
+  if (named.buckets.empty()) {
     for (api::ImportRequest& request : requests) request.all_buckets = true;
   }
   PREDA_CHECK(source.directories

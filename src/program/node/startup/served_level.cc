@@ -1,6 +1,5 @@
 #include "node/startup/served_level.h"
 
-#include <string_view>
 #include <utility>
 
 #include "cluster/upgrades/level_gate.h"
@@ -11,15 +10,11 @@
 namespace predastore::node {
 namespace {
 
-constexpr std::string_view kUpgradePending =
-    "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>ServiceUnavailable</Code><Message>"
-    "The cluster is being upgraded. Please try again later.</Message></Error>";
-
-Task<void> answer_upgrade_pending(http::Exchange& exchange) {
+Task<void> answer_unavailable(http::Exchange& exchange) {
   http::ResponseHead head;
   head.status = 503;
   head.headers.add("Content-Type", "application/xml");
-  Buffer body = Buffer::copy_of(kUpgradePending);
+  Buffer body = Buffer::copy_of(kWaitingResponse);
   (void)co_await exchange.respond(std::move(head), std::move(body));
 }
 
@@ -32,9 +27,13 @@ Task<Result<void>> enter_service(Node* node) {
 
 Task<void> wait_for_served_level(Environment env, Node* node,
                                  std::optional<http::TlsServerOptions> s3_tls) {
-  const http::Handler upgrading = answer_liveness(answer_upgrade_pending);
-  const http::Handler answer = [node, upgrading](http::Exchange& exchange) {
-    return node->level_gate().is_probably_below() ? upgrading(exchange) : answer_starting(exchange);
+  // Compose files wait for MinIO's liveness path, and then use the declared key.
+  const bool declares_key = node->config().startup.root_key.has_value();
+  const http::Handler waiting = answer_liveness(answer_unavailable);
+  const http::Handler answer = [node, declares_key, waiting](http::Exchange& exchange) {
+    const bool is_starting = declares_key && !node->level_gate().is_probably_below();
+    return is_starting && is_probe(exchange.request()) ? answer_starting(exchange)
+                                                       : waiting(exchange);
   };
   auto step = enter_service(node);
   (void)co_await serve_if_slow(env, node->config().s3_address, std::move(s3_tls), answer,

@@ -77,6 +77,15 @@ TEST_F(ResumedPass, a_clean_rebalance_is_not_repeated) {
   EXPECT_FALSE(is_pass_repeated());
 }
 
+TEST_F(ResumedPass, a_pass_of_a_release_that_recorded_no_clean_passes_is_repeated) {
+  interrupt(JobKind::rebalance);
+  JobProgress progress = job().progress;
+  progress.clean_under.clear();
+  progress.items_seen += kItems;
+  ASSERT_TRUE(lead(progress, 1000));
+  EXPECT_EQ(control_->progress().items_seen, kItems);
+}
+
 TEST_F(ResumedPass, a_rebalance_that_has_planned_a_move_is_not_clean) {
   remove_fourth_node();
   interrupt(JobKind::rebalance);

@@ -219,6 +219,26 @@ TEST_F(ShardRemoteTest, a_commit_that_yields_hears_which_shard_is_stored) {
   EXPECT_TRUE(same(*fetch(remote_, 1, 7, 0, 16), segments_of(7, 70'000)));
 }
 
+Task<void> respond_after_request(rpc::Call call, std::string response) {
+  while (co_await rpc::read_exactly(call.stream(), 1, kNever)) {
+  }
+  BufferChain body{Buffer::take(std::move(response))};
+  co_await call.answer(std::move(body));
+}
+
+// A node of 0.7.0 responds like this until it has learned the cluster's level.
+TEST_F(ShardRemoteTest, a_commit_succeeds_with_a_response_that_has_no_receipt) {
+  std::string response;
+  server_->replace_handler(rpc::MessageType::store_shard, [&response](rpc::Call call) {
+    return respond_after_request(std::move(call), response);
+  });
+  EXPECT_TRUE(put(remote_, 1, 5, 100));
+  response = from_hex("0500000000000000").value();
+  auto writer = machine_.run(
+      remote_.create(kStoreNode, key_of(1), stamp_of(6, 1), RoleSet{}, machine_.soon()));
+  EXPECT_EQ(machine_.run((*writer)->commit_unless_stored(machine_.soon())).value(), WriteId{5});
+}
+
 // A node that has stored a shard apart from role 2, which is on another of its drives.
 class TwoDrives final : public LocalShards {
  public:

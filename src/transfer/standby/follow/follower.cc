@@ -178,10 +178,6 @@ Task<Result<void>> Follower::fetch_overview() {
   std::vector<std::string> names = context_.spec.buckets;
   origin_->set_known_position(context_.state.source_position);
   PREDA_CO_TRY(auto overview, co_await origin_->watch_overview(names));
-  // After the watch, so that the feeds keep recording. Nothing of this overview is stored, so the
-  // first one at the required level is compared with the state from before the wait.
-  if (overview && overview->is_below_required_level())
-    co_return make_error(ErrorCode::Conflict, kSourceLevelError);
   has_feed_ = overview.has_value();
   if (has_feed_) {
     overview_ = *std::move(overview);
@@ -219,7 +215,12 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   const Spec& spec = context_.spec;
   const bool accepts_any = state.generation < spec.accepting_generation;
   std::string reason;
-  if (!accepts_any) {
+  if (has_feed_ && overview_.is_below_required_level()) {
+    // Later writes of the source could hide a rollback that this overview still shows.
+    if (!accepts_any) reason = find_objection(*stored);
+    // Nothing is stored, so the next overview is compared with the state from before the wait.
+    if (reason.empty()) co_return make_error(ErrorCode::Conflict, kSourceLevelError);
+  } else if (!accepts_any) {
     reason = find_objection(*stored);
   } else if (state.generation != 0 && state.generation <= spec.rollback_generation) {
     PREDA_CO_CHECK(co_await begin_divergence());

@@ -178,6 +178,10 @@ class Answer {
   }
 
   Task<Result<std::string>> identities() {
+    // Standbys before 0.6.0 omit this parameter, and would accept the keys of disabled users.
+    if (!query_.contains("user-states"))
+      co_return make_error(ErrorCode::InvalidArgument,
+                           "the standby's release is too old for this source. Upgrade the standby");
     pb::AccessPage found;
     if (query_.contains("since")) {
       PREDA_CO_TRY(const std::uint64_t since, number("since"));
