@@ -151,7 +151,7 @@ TEST_F(OldLevelSim, one_command_raises_the_level_without_absent_nodes_and_remove
   stop(2);
   stop(4);
   pass(10s);
-  EXPECT_EQ(only_problem(0).command, "predastore cluster set --upgrade now --without n3,n5");
+  EXPECT_EQ(only_problem(0).command, "predastore cluster set --upgrade now --without 'n3,n5'");
   EXPECT_EQ(set(0, {.upgrade = "now", .upgrade_without = Names{"n9"}}).error().code,
             ErrorCode::NotFound);
   ASSERT_TRUE(set(3, {.upgrade = "now", .upgrade_without = Names{"n3"}}));
