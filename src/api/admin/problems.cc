@@ -162,15 +162,19 @@ std::optional<cluster::ProblemCause> find_awaited(const cluster::ClusterReport& 
   for (const cluster::NodeReport& node : report.nodes) {
     const repair::Outage* const outage = cluster::outage_of(report, node);
     const bool has_taken_space = lacks_space && outage != nullptr && outage->has_started;
-    if (!node.is_up && node.may_hold_data && (is_rejecting || has_taken_space) && !awaited)
+    const auto is_concerned = [&](Pool pool) {
+      return full != nullptr ? pool == full->pool
+                             : cause.resource.empty() || cause.resource == pool.name();
+    };
+    const bool has_shards =
+        node.may_hold_data && (!node.pools || std::ranges::any_of(*node.pools, is_concerned));
+    if (!node.is_up && has_shards && (is_rejecting || has_taken_space) && !awaited)
       awaited = cluster::ProblemCause{.node = node.name};
     for (const shard::DriveInfo& drive : node.drives) {
-      const bool is_in_pool = full != nullptr
-                                  ? drive.pool == full->pool
-                                  : cause.resource.empty() || cause.resource == drive.pool.name();
       // A drive that did not open may itself lack only space.
       if (drive.state == shard::DriveState::failed && (drive.is_given_up || is_rejecting) &&
-          is_in_pool && !shard::is_out_of_space(drive) && (!awaited || node.name == cause.node))
+          is_concerned(drive.pool) && !shard::is_out_of_space(drive) &&
+          (!awaited || node.name == cause.node))
         awaited = cluster::ProblemCause{.node = node.name, .drive = drive.place};
     }
   }

@@ -188,6 +188,9 @@ TEST(Status, drives_that_a_rebuild_has_filled_lead_to_the_dead_node) {
   report.repair_settings.emplace().outages.nodes[report.nodes[2].id].has_started = true;
   EXPECT_THAT(problem_with_code(report, "drive_near_full").next_step,
               ::testing::StartsWith("Start or replace node n3."));
+  report.nodes[2].pools = std::set{Pool::parse("hdd").value()};
+  EXPECT_THAT(problem_with_code(report, "drive_near_full").next_step,
+              ::testing::StartsWith("If other files fill"));
 }
 
 TEST(Status, chunks_that_wait_for_a_paused_repair_lead_to_its_resumption) {

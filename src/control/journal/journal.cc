@@ -93,8 +93,9 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
     if (request.retained_after && !request.objection && !gate.objection().empty()) gate.close({});
   }
   // The journal of an old leader must count this node as down: it would store no fragment.
-  if (request.retained_after && parts_.state.is_initialised() &&
-      std::max(parts_.state.feature_level(), parts_.meta.known_level()) < kLowestServedLevel)
+  // The first level has no journal, and also stands for an unknown one.
+  const FeatureLevel level = std::max(parts_.state.feature_level(), parts_.meta.known_level());
+  if (request.retained_after && level > feature::kBase && level < kLowestServedLevel)
     co_return make_error(ErrorCode::Unavailable, "the node waits for the upgrade of the cluster");
   const std::optional<JournalEnd> end = request.journal_end;
   Response response;

@@ -37,6 +37,11 @@ std::string S3Endpoint::url() const {
   return fmt::format("{}://{}", tls ? "https" : "http", address);
 }
 
+bool answers_http(ProductionHost& host, const S3Endpoint& endpoint) {
+  const auto response = send_once(host, endpoint, {}, {"GET", "/"}, kProbeTimeout);
+  return response.has_value() && response->status < 500;
+}
+
 bool has_started(ProductionHost& host, const S3Endpoint& endpoint) {
   const auto response = send_once(host, endpoint, {}, {"GET", "/"}, kProbeTimeout);
   return response.has_value() &&

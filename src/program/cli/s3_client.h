@@ -26,7 +26,9 @@ Result<S3Answer> s3_request(ProductionHost& host, const S3Endpoint& endpoint,
                             const node::RootKey& key, const std::string& method,
                             const std::string& path, const std::string& body);
 
-// Whether a node responds there with a status below 500, or waits for the other nodes.
+// Whether something that speaks HTTP answers there, with a status below 500.
+bool answers_http(ProductionHost& host, const S3Endpoint& endpoint);
+// Also true if the node waits for a leader or for an upgrade, which needs the other nodes.
 bool has_started(ProductionHost& host, const S3Endpoint& endpoint);
 
 }  // namespace predastore::cli

@@ -63,22 +63,24 @@ class OldStandbySource : public StandbyPair {
   }
   void upgrade_source() { source_.set_reachable(true); }
 
+  // The standby gets the state that 0.6.0 stores, which has no position.
   void wait_for_source(Rewrite rewrite = at_level_22()) {
-    rewrite_overviews(std::move(rewrite));
-    await([](const Status& seen) { return seen.error == standby::kSourceLevelError; });
-  }
-  // The standby has the state that 0.6.0 stores, which has no position.
-  void start_and_wait() {
-    put("/flat/kept");
-    start();
-    catch_up();
-    wait_for_source();
+    source_.set_reachable(false);
+    await([](const Status& seen) { return !seen.error.empty(); });
     const Door node = standby_.door();
     standby::Store store{node.node().meta()};
     const Instant deadline = scheduler_.now() + 30s;
     standby::State state = try_run(node->host.process, store.state(deadline)).value().value();
     state.source_position.clear();
     ASSERT_TRUE(*try_run(node->host.process, store.save({}, std::move(state), deadline)));
+    rewrite_overviews(std::move(rewrite));
+    await([](const Status& seen) { return seen.error == standby::kSourceLevelError; });
+  }
+  void start_and_wait() {
+    put("/flat/kept");
+    start();
+    catch_up();
+    wait_for_source();
   }
   std::string await_pause() {
     await([](const Status& seen) { return seen.state == "paused"; });
@@ -160,6 +162,27 @@ TEST_F(OldStandbySource, a_rollback_pauses_the_standby_before_the_upgrade_can_hi
   }));
   EXPECT_THAT(await_pause(), ::testing::HasSubstr("restored to an earlier state"));
   EXPECT_TRUE(has_arrived("/flat/kept"));
+}
+
+TEST_F(OldStandbySource, a_source_that_falls_below_the_level_was_rolled_back) {
+  start();
+  catch_up();
+  rewrite_overviews(at_level_22());
+  EXPECT_THAT(await_pause(), ::testing::HasSubstr("restored to an earlier state"));
+}
+
+TEST_F(OldStandbySource, a_resume_during_the_wait_accepts_no_later_change_of_the_source) {
+  start_and_wait();
+  rewrite_overviews(editing([](s3::origin::OverviewPage& page) {
+    page.position.clear();
+    page.cluster.id = "accepted";
+  }));
+  await_pause();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResumeStandby));
+  standby_.pass(10s);
+  EXPECT_EQ(status().error, standby::kSourceLevelError);
+  upgrade_source();
+  EXPECT_THAT(await_pause(), ::testing::HasSubstr("another cluster"));
 }
 
 TEST_F(OldStandbySource, a_source_without_overviews_is_listed_only_if_it_is_not_predastore) {

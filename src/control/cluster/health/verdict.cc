@@ -241,8 +241,8 @@ void explain(const ClusterReport& report, const std::vector<ClusterReport>& part
   }
   for (const std::string& node : report.upgrade.refused) {
     verdict.add_warning({ProblemKind::node_outdated, node},
-                        fmt::format("node {} is rejected: its build does not support feature level "
-                                    "{} of the cluster; install {} or later",
+                        fmt::format("node {} is rejected until it reports a build that supports "
+                                    "feature level {} of the cluster; install {} or later",
                                     node, static_cast<std::uint32_t>(report.state->feature_level),
                                     report.upgrade.build));
   }

@@ -141,7 +141,7 @@ Task<Result<void>> Upgrades::raise(FeatureLevel from, FeatureLevel to, NodeStatu
   for (const NodeId node : record->excused) {
     if (!record->is_excused(node, from) || statuses.contains(node)) continue;
     meta::NodeBuild& build = record->nodes[node];
-    if (build.name.empty() || build.level >= to) build = {"unknown", from};
+    if (build.name.empty() || build.level >= to) build = {"", from};
     PREDA_CO_CHECK(co_await meta::report_build(&meta_, node, build, deadline));
   }
   PREDA_CO_CHECK(co_await meta_.raise_feature_level(from, to, deadline, options_.account_id));
@@ -168,12 +168,18 @@ void Upgrades::note_refused(const meta::ClusterState& state, const meta::Upgrade
       meta::plan_upgrade(record, upgrade_facts(state), options_.epochs_to_wait());
   std::map<NodeId, std::string> refused;
   for (const NodeId node : plan.refused) {
-    const std::string text = fmt::format(
-        "the cluster is at feature level {}, which build {} of this node does not support: install "
-        "build {} or later",
-        number_of(state.feature_level), record.nodes.at(node).name,
-        meta::build_with(record, state.feature_level));
-    if (!refused_.contains(node))
+    const std::string& build = record.nodes.at(node).name;
+    const std::string needed = meta::build_with(record, state.feature_level);
+    // An excused node has no build until the leader has reached it.
+    const std::string text =
+        build.empty()
+            ? fmt::format("this node missed the upgrade, and must return with build {} or later",
+                          needed)
+            : fmt::format(
+                  "the cluster is at feature level {}, which build {} of this node does "
+                  "not support: install build {} or later",
+                  number_of(state.feature_level), build, needed);
+    if (!refused_.contains(node) && !build.empty())
       telemetry::log_error("rejected a node",
                            {{"node", telemetry::node_name(node)}, {"reason", text}});
     refused.emplace(node, text);

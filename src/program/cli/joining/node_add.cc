@@ -36,7 +36,7 @@ bool wait_until_it_answers(const DemoLayout& layout, std::uint32_t number) {
   const Instant deadline = host.environment().clock.now() + kReadyPatience;
   const auto endpoint = layout.s3_endpoint(number);
   if (!endpoint) return false;
-  while (!has_started(host, *endpoint)) {
+  while (!answers_http(host, *endpoint)) {
     if (!running_server(layout, number) || host.environment().clock.now() >= deadline) return false;
     std::this_thread::sleep_for(kLookAgainAfter);
   }

@@ -215,12 +215,7 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   const Spec& spec = context_.spec;
   const bool accepts_any = state.generation < spec.accepting_generation;
   std::string reason;
-  if (has_feed_ && overview_.is_below_required_level()) {
-    // Later writes of the source could hide a rollback that this overview still shows.
-    if (!accepts_any) reason = find_objection(*stored);
-    // Nothing is stored, so the next overview is compared with the state from before the wait.
-    if (reason.empty()) co_return make_error(ErrorCode::Conflict, kSourceLevelError);
-  } else if (!accepts_any) {
+  if (!accepts_any) {
     reason = find_objection(*stored);
   } else if (state.generation != 0 && state.generation <= spec.rollback_generation) {
     PREDA_CO_CHECK(co_await begin_divergence());
@@ -242,10 +237,14 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   state.has_feed = has_feed_;
   state.source_cluster = overview_.cluster.id;
   state.source_recovery = overview_.cluster.recovery;
-  if (std::exchange(state.source_position, overview_.position) != overview_.position) {
+  const bool must_wait = has_feed_ && overview_.is_below_required_level();
+  if (std::exchange(state.source_position, overview_.position) != overview_.position ||
+      (must_wait && accepts_any)) {
     const Store::Buckets unchanged;
     PREDA_CO_CHECK(co_await store_.save(unchanged, state, context_.mirror.deadline()));
   }
+  // Only now, because later writes of the source could hide a rollback that this overview shows.
+  if (must_wait) co_return make_error(ErrorCode::Conflict, kSourceLevelError);
   co_return true;
 }
 

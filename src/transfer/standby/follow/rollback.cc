@@ -6,8 +6,7 @@ namespace predastore::standby {
 
 bool is_rolled_back(const State& state, const Overview& overview) {
   if (!state.has_feed || state.source_cluster != overview.cluster.id) return false;
-  if (state.source_position.empty() || overview.position.empty())
-    return state.source_recovery != overview.cluster.recovery;
+  if (state.source_position.empty()) return state.source_recovery != overview.cluster.recovery;
   return !overview.contains_known;
 }
 
