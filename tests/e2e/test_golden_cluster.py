@@ -15,6 +15,7 @@ import unittest
 
 import golden
 import harness
+import manual
 from declared_server import fetch
 from harness import wait_for
 from iam_clients import client, outcome
@@ -30,6 +31,7 @@ from observe import node_of
 from s3_store import Store
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
+GUIDE = "guides/upgrade.md"
 
 
 def enter_own_network():
@@ -253,7 +255,11 @@ class AbsentNode(GoldenTest):
         self.assertIn("unknown-node", rejected.stderr)
         self.check_that_it_waits()
 
-        golden.upgrade_now(cluster, "--without", "n3")
+        # The archive stands for the installation and the restart.
+        _, _, status, wait, without, _ = manual.steps(GUIDE, "Upgrade from a level below 23")
+        reader = manual.Reader.of_cluster(cluster)
+        reader.wait(status, codes=(11,))
+        reader.run(without)
         for number in (1, 2):
             cluster.wait_for_probe(number, "ready")
         cluster.ledger.verify(cluster.boto3(1), "without n3")
@@ -263,6 +269,7 @@ class AbsentNode(GoldenTest):
 
         cluster.start(3)
         cluster.wait_for_probe(3, "ready")
+        reader.run(wait)
         cluster.wait_for_status(state="healthy", conversion_pending=0)
         repaired = sum(node["chunks_repaired"] for node in cluster.report("heal status")["nodes"])
         self.assertLessEqual(repaired, 1, "n3 missed only one chunk")
@@ -382,6 +389,7 @@ class Level23(FifthRelease):
     def upgrade(self):
         self.cluster.start_all()
         self.cluster.expect_status(feature_level=golden.LOWEST_SERVED_LEVEL)
+        manual.Reader.of_cluster(self.cluster).run(*manual.steps(GUIDE, "Check the level"))
         self.check_everything("at its own level")
         golden.upgrade_now(self.cluster)
 
