@@ -19,7 +19,7 @@ cluster::ClusterReport two_of_three() {
     node.used_bytes = 30;
     report.nodes.push_back(node);
   }
-  report.state.emplace();
+  report.state.emplace().feature_level = kBuildFeatureLevel;
   report.state->object_count = 7;
   return report;
 }

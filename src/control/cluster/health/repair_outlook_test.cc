@@ -8,7 +8,7 @@ namespace {
 // Drives of 20 TB with RS(3,2).
 ClusterReport full_cluster(std::uint64_t nodes, std::size_t drives) {
   ClusterReport report;
-  report.state.emplace();
+  report.state.emplace().feature_level = kBuildFeatureLevel;
   report.repair_settings = repair::RepairSettings{};
   report.stored_schemes.insert(RsConfig{3, 2});
   for (std::uint64_t id = 1; id <= nodes; ++id) {

@@ -20,7 +20,7 @@ inline ClusterReport three_nodes() {
   }
   report.self = report.leader.emplace(NodeId{1});
   report.term = 4;
-  report.state.emplace();
+  report.state.emplace().feature_level = kBuildFeatureLevel;
   return report;
 }
 
