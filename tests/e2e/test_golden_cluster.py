@@ -256,8 +256,11 @@ class AbsentNode(GoldenTest):
         self.check_that_it_waits()
 
         # The archive stands for the installation and the restart.
-        _, _, status, wait, without, _ = manual.steps(GUIDE, "Upgrade from a level below 23")
+        steps = manual.steps(GUIDE, "Upgrade from a level below 23")
+        backup, end_hold, _, _, status, wait, without, _ = steps
         reader = manual.Reader.of_cluster(cluster)
+        reader.run(backup)
+        reader.run(end_hold)
         reader.wait(status, codes=(11,))
         reader.run(without)
         for number in (1, 2):
@@ -275,6 +278,28 @@ class AbsentNode(GoldenTest):
         self.assertLessEqual(repaired, 1, "n3 missed only one chunk")
         cluster.kill(1)
         cluster.ledger.verify(cluster.boto3(3), "without n1")
+        self.is_done = True
+
+
+class AbsentFirstNode(GoldenTest):
+    """Only the first machine has an operator certificate."""
+    archive = SecondRelease.archive
+
+    def test_a_node_certificate_ends_the_wait_and_changes_nothing_else(self):
+        cluster, second = self.cluster, self.cluster.through(2)
+        (cluster.dir / "operator.pem").unlink()
+        for number in (2, 3):
+            cluster.start(number)
+        second.wait_for_status_text("--without n1", partial=True)
+        rise = ("cluster", "set", "--upgrade", "now", "--without", "n1")
+        self.assertIn("feature level", second.run_admin(*rise, "--admin", "nodes").stderr)
+        self.assertIn("operator certificate",
+                      second.run_admin("meta", "backup", cluster.base / "backup").stderr)
+        self.assertEqual(second.run_admin(*rise).returncode, 0)
+        cluster.wait_for_probe(2, "ready")
+        self.assertIn("operator certificate",
+                      second.run_admin("cluster", "set", "--upgrade", "hold").stderr)
+        cluster.ledger.verify(cluster.boto3(2), "without n1")
         self.is_done = True
 
 

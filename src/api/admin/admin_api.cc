@@ -3,8 +3,10 @@
 #include <string>
 
 #include "admin/api/activity.h"
+#include "admin/api/options.h"
 #include "admin/http_messages.h"
 #include "cluster/members/leader_wait.h"
+#include "cluster/upgrades/level_gate.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
@@ -54,10 +56,19 @@ Task<Result<void>> AdminApi::authorize(const crypto::Holder& holder, const Route
   while (audience != Audience::everyone && admission_.is_waiting_for_rules() &&
          clock_.now() < deadline)
     co_await sleep_for(clock_, kRulesPollInterval);
+  co_return admit(holder, match);
+}
+
+Result<void> AdminApi::admit(const crypto::Holder& holder, const RouteMatch& match) {
+  Audience audience = match.route != nullptr ? match.route->audience : Audience::everyone;
   const std::string node = match.parameters.empty() ? "" : match.parameters.front();
   // A node certificate must not reach other nodes through forwarding.
-  const bool is_forwarded = audience == Audience::serving_node && node != node_name_;
-  co_return admission_.admit(holder, is_forwarded ? Audience::operators : audience, node);
+  if (audience == Audience::serving_node && node != node_name_) audience = Audience::operators;
+  // The absent node may have the only operator certificate. The route then only ends the wait.
+  if (audience == Audience::operators && match.route->path == api::kSetCluster.path &&
+      level_gate_.is_probably_below())
+    audience = Audience::nodes;
+  return admission_.admit(holder, audience, node);
 }
 
 Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch match,
@@ -101,6 +112,10 @@ Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch ma
       rejection.headers.add("Retry-After", "1");
       co_return rejection;
     }
+  }
+  // The level may have risen while the body was read.
+  if (match.route->options.is_for_upgrade) {
+    PREDA_CO_CHECK(admit(*holder, match));
   }
   co_return co_await dispatcher_.dispatch(std::move(match), std::move(caller), std::move(body));
 }

@@ -14,6 +14,7 @@ class AdminApi {
   AdminApi(Services services, cluster::Admission& admission, AuditHook audit = nullptr)
       : clock_(services.env.clock),
         meta_(services.meta),
+        level_gate_(services.level_gate),
         node_name_(services.node_name),
         admission_(admission),
         audit_(std::move(audit)),
@@ -24,11 +25,13 @@ class AdminApi {
 
  private:
   Task<Result<void>> authorize(const crypto::Holder& holder, const RouteMatch& match);
+  Result<void> admit(const crypto::Holder& holder, const RouteMatch& match);
   Task<Result<Response>> execute(http::Exchange& exchange, RouteMatch match,
                                  AuditedRequest& audited);
 
   Clock& clock_;
   meta::MetaService& meta_;
+  const cluster::LevelGate& level_gate_;
   std::string node_name_;
   cluster::Admission& admission_;
   AuditHook audit_;

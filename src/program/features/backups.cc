@@ -76,7 +76,9 @@ constexpr std::array kBackupRoutes{
     route<get_backup>(api::kGetBackup, Audience::operators, "predastore:GetBackup",
                       "Download a consistent metadata backup. It contains all acknowledged "
                       "writes, and the secret keys. An aborted response is incomplete.",
-                      {.content_type = admin::kBinaryContentType, .sessions = Sessions::never}),
+                      {.content_type = admin::kBinaryContentType,
+                       .sessions = Sessions::never,
+                       .is_for_upgrade = true}),
     route<show_schedule>(api::kGetSchedule, Audience::nodes, "predastore:GetBackupSchedule",
                          "Show the backup schedule and its last result."),
     route<put_schedule>(api::kSetSchedule, Audience::operators, "predastore:SetBackupSchedule",

@@ -66,7 +66,8 @@ struct Node::Parts {
         peers(env, client,
               {node.config().node_id, [&node] { return node.status(); },
                [&node] { return node.is_leader(); }, node.options_.known_level,
-               [this] { return level_gate->is_probably_below(); }}),
+               [this] { return level_gate->is_probably_below(); },
+               [this] { return std::max(state_machine->feature_level(), meta->known_level()); }}),
         clocks(
             env, node.config().node_id, client,
             [this, &node] {

@@ -148,6 +148,8 @@ TEST_F(OldLevelSim, one_command_raises_the_level_without_absent_nodes_and_remove
   restart({0, 1, 3}, kNew);
   EXPECT_EQ(set(0, {.upgrade = "now", .upgrade_without = Names{"n3"}}).error().code,
             ErrorCode::Conflict);
+  EXPECT_EQ(set(0, {.upgrade = "now", .upgrade_without = Names{"n2"}}).error().code,
+            ErrorCode::Conflict);
   stop(2);
   stop(4);
   pass(10s);
@@ -163,6 +165,25 @@ TEST_F(OldLevelSim, one_command_raises_the_level_without_absent_nodes_and_remove
   restart({2, 4}, kNew);
   EXPECT_TRUE(write(2));
   EXPECT_TRUE(write(4));
+}
+
+TEST_F(OldLevelSim,
+       an_excused_node_is_down_with_its_old_release_and_admitted_at_once_with_the_new) {
+  start_old(4);
+  stop(3);
+  restart({0, 1, 2}, kNew);
+  ASSERT_TRUE(set(0, {.upgrade = "now", .upgrade_without = Names{"n4"}}));
+  restart({3}, kOld);
+  EXPECT_FALSE(run(0, node(0).ping(NodeId{4}, soon())));
+  EXPECT_FALSE(node(0).upgrades().admit(NodeId{4}, rpc::MessageType::fetch_shard));
+  stop(3);
+  tunables_.known_levels[3] = kNew;
+  cluster_->start(3);
+  scheduler_.run([this] { return cluster_->is_up(3) && node(3).level_gate().is_open(); },
+                 scheduler_.now() + 20s);
+  ASSERT_TRUE(node(3).level_gate().is_open());
+  for (std::size_t machine = 0; machine < 3; ++machine)
+    EXPECT_TRUE(node(machine).upgrades().admit(NodeId{4}, rpc::MessageType::fetch_shard));
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ TEST_F(UpgradeSim, nodes_are_replaced_one_by_one_with_a_way_back_until_the_level
   restart(1, kOld);  // too late
   const auto refused = node(0).upgrades().admit(NodeId{2}, rpc::MessageType::propose);
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, ErrorCode::Unsupported);
+  EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
   EXPECT_TRUE(node(0).upgrades().admit(NodeId{2}, rpc::MessageType::ping));
   restart(1, kNew);
   EXPECT_TRUE(node(0).upgrades().admit(NodeId{2}, rpc::MessageType::propose));

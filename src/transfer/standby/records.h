@@ -84,8 +84,8 @@ inline constexpr std::size_t kDelaysMax = 128;  // the state is stored up to fiv
 
 // The error of a standby that waits for its source, and of `standby start`.
 inline constexpr const char* kSourceLevelError =
-    "the source is below feature level 23, which a standby requires. Upgrade the source, and "
-    "raise its level with `predastore cluster set --upgrade now` there";
+    "the source is below feature level 23, which a standby requires. Upgrade the source. If it "
+    "runs 0.7.0 already, run `predastore cluster set --upgrade now` there";
 
 // The progress of the whole standby.
 struct State {

@@ -449,12 +449,14 @@ Task<Result<void>> change_settings(const Call& call, api::SetCluster request) {
 Task<Result<Response>> change_cluster(const Call& call, api::SetCluster request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
-  PREDA_CO_TRY(const UpgradeOption upgrade, co_await UpgradeOption::resolve(call, request));
   api::SetCluster others = request;
   others.upgrade.reset();
   others.upgrade_without.reset();
-  if (!api::has_no_fields(others)) {
-    if (call.level_gate.is_probably_below()) co_return meta::upgrade_pending_error();
+  const bool has_others = !api::has_no_fields(others);
+  // Before any suspension, because a waiting cluster admits node certificates to this route.
+  if (has_others && call.level_gate.is_probably_below()) co_return meta::upgrade_pending_error();
+  PREDA_CO_TRY(const UpgradeOption upgrade, co_await UpgradeOption::resolve(call, request));
+  if (has_others) {
     PREDA_CO_CHECK(co_await change_settings(call, std::move(others)));
   }
   PREDA_CO_CHECK(co_await upgrade.store(call));

@@ -5,11 +5,14 @@
 #include <algorithm>
 
 #include "cluster/health/cluster_view.h"
+#include "cluster/upgrades/level_gate.h"
 
 namespace predastore::admin {
 namespace {
 
 constexpr Duration kPingTimeout = 1500ms;
+constexpr Duration kRiseWait = 5s;
+constexpr Duration kRisePollInterval = 100ms;
 
 Error invalid(std::string text) { return make_error(ErrorCode::InvalidArgument, std::move(text)); }
 
@@ -39,18 +42,25 @@ Task<Result<UpgradeOption>> UpgradeOption::resolve(const Call& call,
       co_await call.view.sources().peers.ping_all(std::move(named), call.deadline(kPingTimeout));
   for (const NodeRecord& node : state.nodes) {
     const auto status = statuses.find(node.node);
-    if (status != statuses.end() && status->second.feature_level < kBuildFeatureLevel)
-      co_return make_error(
-          ErrorCode::Conflict,
-          fmt::format("node {} is running an earlier release. Upgrade it or stop it first",
-                      node.name));
+    if (status == statuses.end()) continue;
+    const char* const advice = status->second.feature_level < kBuildFeatureLevel
+                                   ? "with an earlier release. Upgrade it or stop it first"
+                                   : "with this release. Name only nodes that are down";
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("node {} is running {}", node.name, advice));
   }
   co_return option;
 }
 
 Task<Result<void>> UpgradeOption::store(const Call& call) const {
   if (!wish) co_return Result<void>{};
-  co_return co_await meta::wish_upgrade(&call.meta, *wish, call.deadline(), excused);
+  PREDA_CO_CHECK(co_await meta::wish_upgrade(&call.meta, *wish, call.deadline(), excused));
+  // Clients are waiting, so the response should show whether this was enough.
+  const Instant until = call.deadline(kRiseWait);
+  while (wish != meta::UpgradeWish::hold && call.level_gate.is_below() &&
+         call.env.clock.now() < until)
+    co_await sleep_for(call.env.clock, kRisePollInterval);
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::admin

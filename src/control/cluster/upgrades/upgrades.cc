@@ -70,7 +70,7 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
                                   Instant deadline) {
   meta::UpgradeFacts facts = upgrade_facts(state);
   const NodeStatuses statuses =
-      co_await peers_.ping_all(facts.nodes, env_.clock.now() + kAskTimeout);
+      co_await peers_.ping_any_build(facts.nodes, env_.clock.now() + kAskTimeout);
   PREDA_CO_CHECK(co_await record_builds(statuses, record, deadline));
   std::erase_if(facts.nodes, [&](NodeId node) {
     return record->is_excused(node, facts.level) && !statuses.contains(node);
@@ -93,7 +93,7 @@ Task<Result<void>> Upgrades::lead(meta::ClusterState state, meta::UpgradeRecord*
 Task<Result<void>> Upgrades::leave_unserved_level(meta::ClusterState state,
                                                   meta::UpgradeRecord* record, Instant deadline) {
   const NodeStatuses statuses =
-      co_await peers_.ping_all(member_ids(state.nodes), env_.clock.now() + kAskTimeout);
+      co_await peers_.ping_any_build(member_ids(state.nodes), env_.clock.now() + kAskTimeout);
   if (is_stopping()) co_return Result<void>{};
   // An operator may have set a hold during the pings.
   PREDA_CO_TRY(*record, co_await meta::load_upgrade(&meta_, deadline));
@@ -145,7 +145,8 @@ Task<Result<void>> Upgrades::raise(FeatureLevel from, FeatureLevel to, NodeStatu
     PREDA_CO_CHECK(co_await meta::report_build(&meta_, node, build, deadline));
   }
   PREDA_CO_CHECK(co_await meta_.raise_feature_level(from, to, deadline, options_.account_id));
-  telemetry::log_info("raised the feature level of the cluster",
+  telemetry::log_info(options_.is_read_only ? "raised the feature level in memory only"
+                                            : "raised the feature level of the cluster",
                       {{"from", number_of(from)}, {"to", number_of(to)}});
   co_return Result<void>{};
 }
@@ -168,6 +169,7 @@ void Upgrades::note_refused(const meta::ClusterState& state, const meta::Upgrade
       meta::plan_upgrade(record, upgrade_facts(state), options_.epochs_to_wait());
   std::map<NodeId, std::string> refused;
   for (const NodeId node : plan.refused) {
+    if (node == peers_.self().id) continue;
     const std::string& build = record.nodes.at(node).name;
     const std::string needed = meta::build_with(record, state.feature_level);
     // An excused node has no build until the leader has reached it.
@@ -189,7 +191,8 @@ void Upgrades::note_refused(const meta::ClusterState& state, const meta::Upgrade
 
 Result<void> Upgrades::admit(NodeId peer, rpc::MessageType type) const {
   const auto refused = refused_.find(peer);
-  if (refused == refused_.end()) return {};
+  // The record follows a node's upgrade only after some seconds, but the node serves at once.
+  if (refused == refused_.end() || peers_.has_shown_this_build(peer)) return {};
   switch (type) {
     case rpc::MessageType::ping:
     case rpc::MessageType::health_report:
@@ -197,7 +200,7 @@ Result<void> Upgrades::admit(NodeId peer, rpc::MessageType type) const {
     case rpc::MessageType::read_index:
     case rpc::MessageType::snapshot:
     case rpc::MessageType::members: return {};
-    default: return make_error(ErrorCode::Unsupported, refused->second);
+    default: return make_error(ErrorCode::Unavailable, refused->second);
   }
 }
 

@@ -394,8 +394,7 @@ std::string status_text(const std::string& text) {
            check_lines(all) +
            "  next   Check the certificates with `predastore cert show`, or select another one\n"
            "         with PREDASTORE_OPERATOR.\n";
-  if (std::ranges::count(all.problems, "upgrade_pending", &api::Problem::code) > 0)
-    return upgrade_text(all);
+  if (awaits_upgrade(all)) return upgrade_text(all);
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
   const char* data = is_silent ? "no node is reachable, so the state of the data is unknown"
                                : readability_text(all);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/api/status.h"
 #include "base/json/codec.h"
 #include "config/config.h"
 
@@ -42,6 +43,9 @@ struct SilentStatus {
 BOOST_DESCRIBE_STRUCT(SilentStatus, (),
                       (state, reasons, answered, readable, failures_left, drive_failures_left,
                        repair_pending, leader, term, nodes_up, nodes))
+
+// Whether the node reports that the cluster is below the lowest level that it serves.
+bool awaits_upgrade(const admin::api::Status& status);
 
 // No other node can know more than the one that sent this response.
 bool is_conclusive(const NodeView& view);

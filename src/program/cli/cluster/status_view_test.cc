@@ -28,6 +28,12 @@ TEST(StatusView, a_node_that_is_cut_off_or_removed_does_not_count) {
   EXPECT_EQ(shown({{NodeId{1}, "no JSON"}}), 0U);
 }
 
+TEST(StatusView, a_node_that_waits_for_the_upgrade_is_shown_before_those_of_the_old_release) {
+  const NodeView waiting = view(1, {.state = "unavailable", .problems = {{"upgrade_pending"}}});
+  EXPECT_TRUE(is_conclusive(waiting));
+  EXPECT_EQ(shown({view(2, {.state = "degraded", .complete = true}), waiting}), 1U);
+}
+
 TEST(StatusView, a_node_that_reaches_both_ends_of_a_broken_link_is_shown) {
   const NodeView third = view(3, {.state = "degraded", .complete = true});
   EXPECT_TRUE(is_conclusive(third));

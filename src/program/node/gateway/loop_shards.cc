@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/overload.h"
+#include "cluster/health/peers.h"
 
 namespace predastore::node {
 namespace {
@@ -117,9 +118,9 @@ void LoopShards::probe_if_due(NodeId node) {
 }
 
 Task<void> LoopShards::probe(NodeId node) {
-  BufferChain empty;
-  const auto response = co_await direct_->client.call(
-      node, rpc::MessageType::ping, std::move(empty), env_.clock.now() + kPeerProbeTimeout);
+  BufferChain body = cluster::ping_body();
+  const auto response = co_await direct_->client.call(node, rpc::MessageType::ping, std::move(body),
+                                                      env_.clock.now() + kPeerProbeTimeout);
   Peer& peer = peers_[node];
   peer.is_reachable = response.has_value();
   peer.probe_at = env_.clock.now() + kPeerProbeInterval;
