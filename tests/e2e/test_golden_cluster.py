@@ -293,12 +293,11 @@ class AbsentFirstNode(GoldenTest):
         second.wait_for_status_text("--without n1", partial=True)
         rise = ("cluster", "set", "--upgrade", "now", "--without", "n1")
         self.assertIn("feature level", second.run_admin(*rise, "--admin", "nodes").stderr)
-        self.assertIn("operator certificate",
-                      second.run_admin("meta", "backup", cluster.base / "backup").stderr)
+        for words in (("meta", "backup", cluster.base / "backup"), (*rise[:3], "hold")):
+            self.assertIn("operator certificate", second.run_admin(*words).stderr)
         self.assertEqual(second.run_admin(*rise).returncode, 0)
         cluster.wait_for_probe(2, "ready")
-        self.assertIn("operator certificate",
-                      second.run_admin("cluster", "set", "--upgrade", "hold").stderr)
+        self.assertIn("operator certificate", second.run_admin(*rise[:4]).stderr)
         cluster.ledger.verify(cluster.boto3(2), "without n1")
         self.is_done = True
 

@@ -114,8 +114,10 @@ Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch ma
     }
   }
   // The level may have risen while the body was read.
-  if (match.route->options.is_for_upgrade) {
-    PREDA_CO_CHECK(admit(*holder, match));
+  if (const Result<void> again = admit(*holder, match); !again) {
+    audited.is_allowed = false;
+    audited.reason = again.error().detail;
+    co_return again.error();
   }
   co_return co_await dispatcher_.dispatch(std::move(match), std::move(caller), std::move(body));
 }

@@ -6,6 +6,8 @@
 
 #include "cluster/health/cluster_view.h"
 #include "cluster/upgrades/level_gate.h"
+#include "meta/administration.h"
+#include "meta/settings.h"
 
 namespace predastore::admin {
 namespace {
@@ -16,6 +18,19 @@ constexpr Duration kRisePollInterval = 100ms;
 
 Error invalid(std::string text) { return make_error(ErrorCode::InvalidArgument, std::move(text)); }
 
+// A waiting cluster admits node certificates, but only to end the wait.
+Task<Result<void>> check_caller(const Call& call, meta::UpgradeWish wish) {
+  if (call.caller.identity != nullptr || call.caller.holder.role != crypto::Role::node)
+    co_return Result<void>{};
+  PREDA_CO_TRY(const auto admins,
+               co_await meta::settings::kAdministeredBy.get(call.meta, call.deadline()));
+  if (admins != meta::kByOperators) co_return Result<void>{};
+  PREDA_CO_TRY(const bool is_served,
+               co_await call.meta.has_reached(kLowestServedLevel, call.deadline()));
+  if (!is_served && wish == meta::UpgradeWish::now) co_return Result<void>{};
+  co_return make_error(ErrorCode::Unauthorized, "this change requires an operator certificate");
+}
+
 }  // namespace
 
 Task<Result<UpgradeOption>> UpgradeOption::resolve(const Call& call,
@@ -23,6 +38,9 @@ Task<Result<UpgradeOption>> UpgradeOption::resolve(const Call& call,
   UpgradeOption option;
   if (request.upgrade) option.wish = meta::parse_upgrade_wish(*request.upgrade);
   if (request.upgrade && !option.wish) co_return invalid("\"upgrade\" must be auto, now or hold");
+  if (option.wish) {
+    PREDA_CO_CHECK(co_await check_caller(call, *option.wish));
+  }
   if (!request.upgrade_without) co_return option;
   if (option.wish != meta::UpgradeWish::now)
     co_return invalid("an upgrade without some nodes requires `--upgrade now`");

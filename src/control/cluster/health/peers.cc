@@ -32,8 +32,10 @@ Task<NodeStatuses> Peers::ping_all(std::vector<NodeId> nodes, Instant deadline) 
   co_return statuses;
 }
 
+// Below the served levels, the upgrade must see every node that runs, and waits for it.
 bool Peers::is_outdated(const NodeStatus& status) const {
-  return self_.cluster_level && status.feature_level < self_.cluster_level();
+  const FeatureLevel level = self_.cluster_level ? self_.cluster_level() : feature::kBase;
+  return level >= kLowestServedLevel && status.feature_level < level;
 }
 
 Task<Result<NodeStatus>> Peers::fetch_status(NodeId node, Instant deadline) {
@@ -54,6 +56,8 @@ Task<NodeStatuses> Peers::ping_any_build(std::vector<NodeId> nodes, Instant dead
 
 Task<void> Peers::collect(NodeId node, Instant deadline, NodeStatuses* statuses) {
   auto status = co_await fetch_status(node, deadline);
+  // A node that misses the upgrade may return with its old package.
+  if (!status && self_.awaits_upgrade && self_.awaits_upgrade()) upgraded_.erase(node);
   if (status) statuses->emplace(node, *std::move(status));
 }
 

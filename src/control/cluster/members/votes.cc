@@ -254,7 +254,7 @@ Task<void> Votes::ping_suspects() {
   }
   if (suspects.empty()) co_return;
   const NodeStatuses statuses =
-      co_await peers_.ping_all(std::move(suspects), env_.clock.now() + kAskTimeout);
+      co_await peers_.ping_any_build(std::move(suspects), env_.clock.now() + kAskTimeout);
   const auto reports_failure = [&statuses](NodeId node) {
     const auto status = statuses.find(node);
     return status != statuses.end() && !status->second.replica.failure.empty();

@@ -9,6 +9,7 @@
 
 #include "admin/api/status.h"
 #include "cli/cluster/admin_call.h"
+#include "model/feature_level.h"
 
 namespace predastore::cli {
 namespace {
@@ -23,20 +24,25 @@ bool awaits_upgrade(const api::Status& status) {
   return std::ranges::count(status.problems, "upgrade_pending", &api::Problem::code) > 0;
 }
 
-// The nodes of an old release only see a waiting node as down, and advise starting it.
 bool is_conclusive(const NodeView& view) {
   const auto status = decode_response<api::Status>(view.json);
-  return awaits_upgrade(status) ||
-         (status.complete.value_or(false) && status.state != "unavailable");
+  return status.complete.value_or(false) && status.state != "unavailable";
 }
 
 const NodeView* best_informed(const std::vector<NodeView>& views) {
   const auto rank = [](const api::Status& status) {
     const bool serves = status.state != "unavailable";
-    return std::tuple{awaits_upgrade(status),    serves,
-                      status.ring_epoch != 0,    serves && status.complete.value_or(false),
-                      status.state != "healthy", -std::int64_t{status.failures_left.value_or(0)},
-                      status.nodes_up,           status.term};
+    // The nodes of an old release only see a waiting node as down, and advise starting it.
+    return std::tuple{
+        serves && status.feature_level >= static_cast<std::uint32_t>(kLowestServedLevel),
+        awaits_upgrade(status),
+        serves,
+        status.ring_epoch != 0,
+        serves && status.complete.value_or(false),
+        status.state != "healthy",
+        -std::int64_t{status.failures_left.value_or(0)},
+        status.nodes_up,
+        status.term};
   };
   const NodeView* best = nullptr;
   api::Status best_status;

@@ -30,7 +30,7 @@ TEST(StatusView, a_node_that_is_cut_off_or_removed_does_not_count) {
 
 TEST(StatusView, a_node_that_waits_for_the_upgrade_is_shown_before_those_of_the_old_release) {
   const NodeView waiting = view(1, {.state = "unavailable", .problems = {{"upgrade_pending"}}});
-  EXPECT_TRUE(is_conclusive(waiting));
+  EXPECT_EQ(shown({waiting, view(2, {.state = "degraded", .feature_level = 24})}), 2U);
   EXPECT_EQ(shown({view(2, {.state = "degraded", .complete = true}), waiting}), 1U);
 }
 
