@@ -137,6 +137,7 @@ TEST_F(OldLevelSim, an_earlier_report_of_the_new_release_does_not_count_for_an_a
   restart({0, 1, 2}, kNew);
   EXPECT_EQ(only_problem(0).command, "predastore cluster set --upgrade now");
   restart({2}, kOld);
+  EXPECT_EQ(only_problem(0).command, "predastore cluster set --upgrade auto");
   stop(2);
   pass(10s);
   ASSERT_TRUE(set(0, {.upgrade = "now"}));

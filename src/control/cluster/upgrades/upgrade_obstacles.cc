@@ -16,6 +16,11 @@ constexpr Advice kOutdatedAdvice{
     "raises its level, which cannot be undone. Until then, this node can return to its old "
     "package.",
     nullptr, true};
+constexpr Advice kOutdatedAndHeldAdvice{
+    "upgrade_pending",
+    "End the hold, or no node will serve clients. Then install this release on those nodes and "
+    "restart them, which cannot be undone. Until then, this node can return to its old package.",
+    "cluster set --upgrade auto", true};
 constexpr Advice kAbsentAdvice{
     "upgrade_pending",
     "Start those nodes with this release. If they cannot return soon, raise the level without "
@@ -71,7 +76,7 @@ UpgradeProblem describe(const UpgradeObstacles& obstacles, FeatureLevel level) {
       fmt::format("this release serves no clients at feature level {}. The upgrade waits for {}",
                   static_cast<std::uint32_t>(level), fmt::join(awaited, ", and for "));
   if (!obstacles.outdated.empty()) {
-    problem.cause.advice = &kOutdatedAdvice;
+    problem.cause.advice = obstacles.is_held ? &kOutdatedAndHeldAdvice : &kOutdatedAdvice;
   } else if (!obstacles.absent.empty()) {
     problem.cause.advice = &kAbsentAdvice;
     problem.cause.node = fmt::to_string(fmt::join(obstacles.absent, ","));
