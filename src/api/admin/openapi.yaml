@@ -19,7 +19,7 @@ paths:
     get:
       operationId: getHealth
       summary: "Check whether this node can serve S3"
-      description: "Returns 503, with the same schema, if it reaches no leader or its clock is wrong."
+      description: "Returns 503, with the same schema, if it reaches no leader, its clock is wrong, or it waits for an upgrade."
       x-audience: everyone
       x-action: predastore:GetHealth
       responses:
@@ -821,6 +821,7 @@ paths:
     get:
       operationId: getCluster
       summary: "Show the cluster settings"
+      description: "While the cluster waits for its upgrade, the response has only `feature_level`."
       x-audience: nodes
       x-action: predastore:GetCluster
       responses:
@@ -4307,6 +4308,7 @@ components:
         inline_max_bytes: { type: integer, description: "From 0 to 65536." }
         sweep: { type: boolean }
         upgrade: { type: string, enum: ["auto", "now", "hold"], description: "When the feature level rises: a day after all nodes support it, as soon as they do, or never." }
+        upgrade_without: { type: array, items: { type: string }, description: "With `now`: names of absent nodes that the level rises without. They remain members." }
         admin: { type: string, enum: ["operators", "nodes"], description: "Only an operator can set `operators`." }
         new_buckets: { type: string, enum: ["private", "open"] }
         minio_clients: { type: boolean }
