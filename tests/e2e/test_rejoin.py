@@ -149,7 +149,7 @@ class ThreeNodes(unittest.TestCase):
     def assert_first_node_waits_and_rejoins(self):
         machines = self.machines
         machines.start(1)
-        self.assertIn("waiting for its leader", machines.expect_log('"serve"', 1))
+        machines.expect_log("waiting for its leader", 1)
         self.assertEqual(machines.probe(1, "health"), 503)
         machines.start(2, 3)
         machines.wait_for_status(failures_left=1)

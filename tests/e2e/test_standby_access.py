@@ -85,7 +85,9 @@ class StandbyAccess(SiteTest):
         ):
             self.assertIn(b"key create --standby", store.request("GET", "", query=query).body)
             self.assertEqual(store.request("GET", "private", "k").status, 403)
-        self.key.call("GET", "", query=query)
+        # A standby without this parameter would accept the keys of disabled users.
+        self.assertIn(b"Upgrade the standby", self.key.request("GET", "", query=query).body)
+        self.key.call("GET", "", query=query | {"user-states": "1"})
         self.assertEqual(self.key.call("GET", "private", "k").body, b"private")
         for method, bucket, key in (
             ("PUT", "private", "k"),
