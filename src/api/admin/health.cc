@@ -13,7 +13,7 @@ std::vector<FeatureHealth> collect_results(cluster::ClusterReport& report,
         report.unknown[check.subject] = fmt::to_string(fmt::join(health->unknown, "; "));
       for (Finding& finding : health->findings) cluster::remove_error_codes(finding.text);
       features.push_back(*std::move(health));
-    } else {
+    } else if (health.error().code != ErrorCode::Unsupported) {  // below its feature level
       report.unknown[check.subject] = cluster::failure_text(health.error());
       if (check.guards_data && report.state)
         report.unverified.push_back("failed to check the " + check.subject);
