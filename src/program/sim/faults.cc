@@ -412,8 +412,8 @@ std::optional<std::size_t> FaultInjector::choose_rolled_back_voter() {
   return machine;
 }
 
-// What was acknowledged was synced, so this loses nothing, whatever the budget is. After a
-// rollback, that holds only if all machines return while the voters wait for each other.
+// Acknowledged writes are durable, so this fault needs no budget. After a rollback, they survive
+// only if all machines return while the voters wait for each other.
 void FaultInjector::all_lose_power(std::optional<std::size_t> rolled_back) {
   say("power off all");
   ++fault_count_;
