@@ -197,7 +197,7 @@ class Operations(ConsoleTest):
         expect(elsewhere).to_have_title(re.compile("Degraded · Buckets"))
         review(elsewhere, "status-mark")
         problems = page.get_by_role("list", name="Problems").first
-        expect(problems).to_contain_text("systemctl status predastore")
+        expect(problems).to_contain_text("systemctl start predastore")
         expect(problems).to_contain_text("predastore node replace n3")
         expect(problems).to_contain_text("Node n3 is down: ")
         expect(problems).not_to_contain_text(re.compile("`|Unavailable:|TimedOut"))

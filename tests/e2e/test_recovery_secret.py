@@ -83,7 +83,7 @@ class OneMachine(OneServerTest):
         self.assertIn("written off", message)
         self.assertNotIn("retry", message)
         self.wait_for_problem("NOT readable in: data", code="key_written_off")
-        self.wait_for_status_text("EXCEPT under written-off keys")
+        self.wait_for_status_text("NOT all data readable")
         self.cli("kms", "export", "export")
         self.cli("kms", "import", "export")
         self.assertIn("may be lost", self.problems(code="recovery_secret"))

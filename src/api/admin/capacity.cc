@@ -53,6 +53,9 @@ void add_pool_metrics(MetricsPage& page, const api::PoolStatus& pool) {
   page.gauge("predastore_pool_drive_failures_left",
              "Additional drive failures that leave the pool's data readable.",
              pool.drive_failures_left, labels);
+  page.gauge("predastore_pool_file_system_failures_left",
+             "Additional disk failures that leave the pool's data readable.",
+             pool.file_system_failures_left.value_or(pool.drive_failures_left), labels);
   page.gauge("predastore_pool_overflowing",
              "1 while the pool is full and new data goes to another pool.",
              pool.overflows_to ? 1 : 0, labels);

@@ -4,7 +4,7 @@
 
 #include "admin/api/status.h"
 #include "admin/metrics.h"
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 // The space of a cluster and of its pools, for the status and the metrics.
 namespace predastore::admin {

@@ -10,7 +10,6 @@
 #include "admin/session_access.h"
 #include "base/parse.h"
 #include "base/text.h"
-#include "cluster/health/may_fail.h"
 #include "cluster/upgrades/level_gate.h"
 #include "meta/service/upgrade.h"
 
@@ -88,10 +87,13 @@ Task<Result<std::string>> Dispatcher::fetch_bucket_account(RouteMatch match,
   co_return bucket ? (*bucket)->account(*state) : std::string{};
 }
 
-Task<bool> Dispatcher::may_stop_node() {
+Task<Assessment> Dispatcher::assess() {
   // Anyone can send the probe to all nodes, and each would test every link.
-  const cluster::SelfReportRequest request{.max_age_ms = 1000};
-  const Assessment health = co_await assess_health(&services_, &policy_survey_, request);
+  return assess_health(&services_, &policy_survey_, {.max_age_ms = 1000});
+}
+
+Task<bool> Dispatcher::may_stop_node() {
+  const Assessment health = co_await assess();
   co_return may_stop(health.report, health.verdict, health.report.self);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/access/policy_survey.h"
+#include "admin/checks/assessment.h"
 #include "admin/response_cache.h"
 #include "admin/route.h"
 
@@ -45,6 +46,7 @@ class Dispatcher {
   // `match` must have a route for which the transport has authorized `caller`.
   Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
 
+  Task<Assessment> assess();
   // Whether the cluster continues to serve all data without this node.
   Task<bool> may_stop_node();
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,25 +9,11 @@
 
 namespace predastore::admin {
 
-struct Finding {
-  cluster::ProblemCause cause;
-  std::string text;
-  bool is_warning = true;  // otherwise the cluster is degraded
-};
-
 // What a feature adds to the status and the metrics.
-struct FeatureHealth {
-  // Something that is needed to read objects is stored on only `count` running nodes.
-  struct Copies {
-    std::uint32_t count = 0;
-    Finding shortage;  // reported if this limits the failures that the cluster tolerates
-  };
-  std::vector<Finding> findings{};
+struct FeatureHealth : cluster::Health {
   MetricsPage metrics{};
   std::function<void(api::Status&)> describe{};  // sets the feature's fields; may be empty
-  std::optional<Copies> copies{};
-  bool blocks_reads = false;
-  std::vector<std::string> unknown{};  // why parts of the check could not run
+  std::vector<std::string> unknown{};            // why parts of the check could not run
 };
 
 struct HealthCheck {
@@ -43,12 +28,8 @@ struct CheckResult {
   Result<FeatureHealth> health = make_error(ErrorCode::Unavailable, "the check has not run");
 };
 
-// The results of the checks that ran, and a finding for each that did not.
-std::vector<FeatureHealth> collect_results(cluster::ClusterReport& report,
-                                           std::vector<CheckResult> results);
-
-// Like cluster::judge(), with the findings and limits of the features.
-cluster::Verdict judge_with_features(cluster::ClusterReport report,
-                                     const std::vector<FeatureHealth>& features);
+// The problems and needs of the checks that ran, and a problem for each that did not.
+cluster::Health combine_results(const cluster::ClusterReport& report,
+                                const std::vector<CheckResult>& results);
 
 }  // namespace predastore::admin

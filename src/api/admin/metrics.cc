@@ -79,15 +79,17 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
                  const cluster::Verdict& verdict) {
   std::uint64_t raw = 0;
   std::uint64_t used = 0;
+  std::uint64_t up = 0;
   for (const cluster::NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
+    ++up;
     raw += node.capacity_bytes;
     used += node.used_bytes;
   }
   const std::uint64_t total = report.nodes.size();
   const std::string nodes = "predastore_cluster_nodes";
-  page.gauge(nodes, "Nodes by state, as this node sees them.", verdict.nodes_up, {{"state", "up"}});
-  page.gauge(nodes, "", total - verdict.nodes_up, {{"state", "down"}});
+  page.gauge(nodes, "Nodes by state, as this node sees them.", up, {{"state", "up"}});
+  page.gauge(nodes, "", total - up, {{"state", "down"}});
   add_cluster_drives(page, report);
   add_metadata_delays(page, report);
   for (const cluster::NodeReport& node : report.nodes) {
@@ -97,7 +99,8 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
              "Cluster health: 0 healthy, 1 degraded, 2 unavailable.",
              static_cast<double>(verdict.state));
   page.gauge("predastore_cluster_failures_left",
-             "Additional node failures that leave all data readable.", verdict.failures_left);
+             "Additional node failures that leave all data readable.",
+             verdict.tolerances.node.count);
   const std::string capacity = "predastore_capacity_bytes";
   page.gauge(capacity, "Capacity of the nodes that are up, by kind.", raw, {{"kind", "raw"}});
   page.gauge(capacity, "", bytes_without_parity(report), {{"kind", "usable"}});

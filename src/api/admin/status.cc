@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <span>
+#include <boost/describe/enum_to_string.hpp>
 
 #include "admin/capacity.h"
-#include "admin/problems.h"
+#include "base/shell_word.h"
 #include "base/text.h"
-#include "cluster/health/may_fail.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/self_report_checks.h"
@@ -63,61 +61,67 @@ std::string_view bulk_transport(const cluster::LaneStatus& lane) {
   return lane.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
 }
 
-std::uint32_t most_drives_on_one_disk(const cluster::NodeReport& node) {
-  std::map<std::uint64_t, std::uint32_t> counts;
-  std::uint32_t most = 1;
-  for (const shard::DriveInfo& drive : node.drives) {
-    if (drive.status.failure_domain() != 0 && drive.state != shard::DriveState::failed)
-      most = std::max(most, ++counts[drive.status.failure_domain()]);
-  }
-  return most;
+std::string resource_of(const cluster::Subject& subject) {
+  if (!subject.resource.empty()) return subject.resource;
+  if (subject.node.empty()) return subject.pool ? subject.pool->name() : "cluster";
+  return subject.drive.empty() ? subject.node : subject.node + ":" + subject.drive;
 }
 
-// The name of a sole voter with half of its drives on one disk, in any pools. Its metadata copies
-// need a majority of the drives.
-std::optional<std::string> voter_that_needs_one_disk(
-    std::span<const cluster::ClusterReport> parts) {
-  cluster::NodeReport voter;
-  for (const cluster::ClusterReport& part : parts) {
-    if (cluster::copied_drives_to_spare(part) == 0) return std::nullopt;
-    const auto node = std::ranges::find_if(part.nodes, &cluster::NodeReport::is_voter);
-    voter.name = node->name;
-    voter.drives.insert(voter.drives.end(), node->drives.begin(), node->drives.end());
-  }
-  const std::size_t most = most_drives_on_one_disk(voter);
-  if (most < 2 || 2 * most < voter.drives.size()) return std::nullopt;
-  return voter.name;
+std::string fill_in(const char* text, const cluster::Subject& subject) {
+  const Pool pool = subject.pool.value_or(Pool{});
+  return fmt::format(fmt::runtime(text), shell_word(subject.node),
+                     subject.drive.empty() ? "PATH" : shell_word(subject.drive),
+                     pool.is_default() ? "" : " --pool " + pool.name());
 }
 
-// The verdict counts directories, but the directories of one disk fail together.
-// Returns how many disks may fail if that is fewer, and then rewrites `may_fail`.
-std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::ClusterReport> parts,
-                                                   const cluster::Verdict& verdict,
-                                                   std::string& may_fail) {
-  std::uint32_t shards_lost = 1;
-  std::string name;
-  for (const cluster::ClusterReport& part : parts) {
-    if (!part.state || (!part.is_used && parts.size() > 1)) continue;
-    std::uint32_t on_one_node = part.shards_on_one_node;
-    for (const meta::SharedNodes& shared : part.state->shared_nodes)
-      on_one_node = std::max(on_one_node, shared.shards);
-    for (const cluster::NodeReport& node : part.nodes) {
-      const std::uint32_t shards = std::min(on_one_node, most_drives_on_one_disk(node));
-      if (!node.may_hold_data || shards <= shards_lost) continue;
-      shards_lost = shards;
-      name = node.name;
+std::vector<api::Problem> describe_problems(const std::vector<cluster::Problem>& problems) {
+  std::vector<api::Problem> all;
+  for (const cluster::Problem& problem : problems) {
+    const cluster::Advice& advice = *problem.advice;
+    api::Problem body{.code = advice.code,
+                      .severity = boost::describe::enum_to_string(problem.severity, ""),
+                      .text = problem.text,
+                      .next_step = fill_in(advice.next_step, problem.subject),
+                      .node = unless_empty(problem.subject.node),
+                      .drive = unless_empty(problem.subject.drive),
+                      .resource = resource_of(problem.subject)};
+    if (advice.command != nullptr)
+      body.command = fmt::format("{} {}", advice.program, fill_in(advice.command, problem.subject));
+    if (problem.is_consequence) {
+      body.consequence = true;
+      body.next_step = all.back().next_step;
+      body.command = all.back().command;
     }
+    all.push_back(std::move(body));
   }
-  std::uint32_t left = std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
-  if (const auto voter = voter_that_needs_one_disk(parts)) {
-    left = 0;
-    name = *voter;
-  }
-  if (left >= verdict.drive_failures_left) return std::nullopt;
-  const std::string count = fmt::format("any {} disk{}", left, left == 1 ? "" : "s");
-  may_fail = fmt::format("{}: the drives of node {} share a disk (on separate disks: {})",
-                         left == 0 ? std::string{"nothing"} : count, name, verdict.may_fail);
-  return left;
+  return all;
+}
+
+// `body` is the status of the cluster or of a pool.
+void describe_condition(const cluster::ClusterReport& report, const cluster::Layout& layout,
+                        const cluster::Condition& condition, auto& body) {
+  const auto describe = [&](const cluster::Tolerance& left) {
+    api::DomainTolerance domain{static_cast<std::uint32_t>(left.count),
+                                boost::describe::enum_to_string(left.limit, "")};
+    for (const auto& [index, kind] : left.except) {
+      const cluster::Layout::Drive& drive = layout.drives[index];
+      const auto node = std::ranges::find(report.nodes, drive.node, &cluster::NodeReport::id);
+      domain.except.push_back({node->name, drive.place});
+    }
+    return domain;
+  };
+  const cluster::Tolerances& left = condition.tolerances;
+  api::Tolerance tolerance{describe(left.drive), describe(left.disk), describe(left.node)};
+  if (left.has_zones) tolerance.zone = describe(left.zone);
+  tolerance.summary = unless_empty(condition.may_fail.summary);
+  tolerance.reason = unless_empty(condition.may_fail.reason);
+  body.state = name_of(condition.state);
+  body.may_fail = condition.may_fail.phrase;
+  body.failures_left = tolerance.node.count;
+  body.drive_failures_left = tolerance.drive.count;
+  if (tolerance.disk.count < tolerance.drive.count)
+    body.file_system_failures_left = tolerance.disk.count;
+  body.tolerance = std::move(tolerance);
 }
 
 api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report,
@@ -170,18 +174,14 @@ void describe_pools(const cluster::ClusterReport& report,
   std::vector<api::PoolStatus>& pools = body.pools.emplace();
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const cluster::ClusterReport& part = parts[i];
-    const cluster::Verdict& own = verdict.pools.at(i);
+    const cluster::PoolVerdict& own = verdict.pools.at(i);
     pools.push_back({.name = part.pool.value_or(Pool{}).name(),
-                     .state = std::string{name_of(own.state)},
                      .in_use = part.is_used,
-                     .full = own.is_full,
+                     .full = own.room.is_full,
                      .rs = to_text(part.rs),
-                     .failures_left = own.failures_left,
-                     .drive_failures_left = own.drive_failures_left,
-                     .may_fail = own.may_fail,
                      .capacity = pool_capacity(part)});
-    if (own.overflows_to) pools.back().overflows_to = own.overflows_to->name();
-    limit_by_file_systems({&part, 1}, own, pools.back().may_fail);
+    if (own.room.overflows_to) pools.back().overflows_to = own.room.overflows_to->name();
+    describe_condition(report, verdict.layout, own, pools.back());
   }
   body.capacity = total_capacity(report, pools);
 }
@@ -213,23 +213,19 @@ void describe_self_reports(const cluster::ClusterReport& report, api::Status& bo
 
 api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
   api::Status body{.cluster_id = to_hex(report.cluster_id.span()),
-                   .state = std::string{name_of(verdict.state)},
-                   .reasons = verdict.reasons,
-                   .warnings = verdict.warnings,
+                   .reasons = verdict.reasons(),
+                   .warnings = verdict.warnings(),
                    .readable = verdict.is_readable && report.acknowledged_chunks.empty(),
-                   .failures_left = verdict.failures_left,
-                   .drive_failures_left = verdict.drive_failures_left,
-                   .may_fail = verdict.may_fail,
-                   .repair_pending = verdict.repair_pending,
-                   .rs = fmt::format("{}+{}", report.rs.data_shards, report.rs.parity_shards),
+                   .rs = to_text(report.rs),
                    .term = report.term,
-                   .nodes_up = verdict.nodes_up,
-                   .problems = problems_of(report, verdict),
+                   .problems = describe_problems(verdict.problems),
                    .capacity = pool_capacity(report)};
+  describe_condition(report, verdict.layout, verdict, body);
   const std::vector<cluster::ClusterReport> parts = pool_reports(report);
   for (const cluster::NodeReport& node : report.nodes) {
     body.nodes.push_back(node_status(node, report, parts));
     if (report.leader == node.id) body.leader = node.name;
+    if (node.is_up) ++body.nodes_up;
   }
   for (const cluster::TaskReport& task : report.tasks)
     body.tasks.push_back(
@@ -238,15 +234,16 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
+  body.repair_pending = report.state->repair_pending;
   body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
   if (report.state->feature_level < kLowestServedLevel) {
+    body.tolerance.reset();
     const cluster::UpgradeObstacles& obstacles = report.upgrade.obstacles;
     body.upgrade = api::Upgrade{.waits_for = obstacles.outdated, .held = obstacles.is_held};
     std::ranges::copy(obstacles.absent, std::back_inserter(body.upgrade->waits_for));
     return body;
   }
   if (has_pools(report)) describe_pools(report, parts, verdict, body);
-  body.file_system_failures_left = limit_by_file_systems(parts, verdict, body.may_fail);
   for (const cluster::ClusterReport& part : parts) {
     const auto seconds = cluster::drive_rebuild_seconds(part);
     if (!seconds) continue;
@@ -255,7 +252,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
     body.drive_rebuild_fits =
         body.drive_rebuild_fits.value_or(true) && cluster::does_drive_rebuild_fit(part);
   }
-  body.zone_failures_left = verdict.zone_failures_left;
+  if (verdict.tolerances.has_zones) body.zone_failures_left = verdict.tolerances.zone.count;
   body.conversion_pending = report.state->conversion_pending;
   body.misplaced_chunks = report.state->misplaced_count;
   body.garbage_pending = report.state->garbage_pending;
@@ -263,6 +260,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   body.ring_epoch = report.state->last_epoch().value();
   body.write_epoch = report.state->write_epoch.value();
   body.upgrade = api::Upgrade{.waits_for = report.upgrade.lacking, .held = report.upgrade.is_held};
+  if (report.upgrade.is_requested) body.upgrade->requested = true;
   if (report.upgrade.next > report.state->feature_level) {
     body.upgrade->next_level = static_cast<std::uint32_t>(report.upgrade.next);
     body.upgrade->seconds_left = report.upgrade.seconds_left;

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "cluster/testing/reports.h"
+#include "ring/ring.h"
 
 namespace predastore::admin {
 
@@ -43,7 +44,7 @@ TEST(Status, the_json_reports_redundancy) {
   const auto parsed = boost::json::parse(status_json(report, judge(report))).as_object();
   EXPECT_EQ(parsed.at("rs").as_string(), "2+1");
   EXPECT_EQ(parsed.at("drive_failures_left").as_int64(), 1);
-  EXPECT_EQ(std::string{parsed.at("may_fail").as_string()}, judge(report).may_fail);
+  EXPECT_EQ(std::string{parsed.at("may_fail").as_string()}, judge(report).may_fail.phrase);
 }
 
 TEST(Status, the_json_reports_problems_of_nodes_drives_and_tasks) {
@@ -70,15 +71,20 @@ TEST(Status, every_reason_and_warning_is_a_problem_and_critical_ones_come_first)
   shard::DriveInfo& drive = report.nodes[0].drives.emplace_back();
   drive.place = "/mnt/it's b";
   drive.state = shard::DriveState::failed;
-  report.alerts.emplace_back("something new");
   report.state.reset();
   const api::Status status = status_body(report, judge(report));
   ASSERT_EQ(status.problems.size(), status.reasons.size() + status.warnings.size());
   EXPECT_EQ(status.problems.at(0).code, "no_quorum");
   EXPECT_EQ(status.problems.at(0).severity, "critical");
-  EXPECT_EQ(status.problems.at(1).command,
+}
+
+TEST(Status, commands_quote_the_path_of_a_drive) {
+  ClusterReport report = three_nodes();
+  shard::DriveInfo& drive = report.nodes[0].drives.emplace_back();
+  drive.place = "/mnt/it's b";
+  drive.state = shard::DriveState::failed;
+  EXPECT_EQ(status_body(report, judge(report)).problems.at(0).command,
             R"(predastore drive replace '/mnt/it'\''s b' --node n1)");
-  EXPECT_EQ(status.problems.back().code, "other");
 }
 
 TEST(Status, usable_capacity_excludes_parity_reserved_space_and_nodes_that_are_down) {
@@ -149,11 +155,11 @@ api::Problem problem_with_code(const ClusterReport& report, const std::string& c
 TEST(Status, a_replacement_is_advised_only_with_a_quorum) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_up = false;
-  EXPECT_EQ(problem_with_code(report, "node_down").command, "systemctl status predastore");
+  EXPECT_EQ(problem_with_code(report, "node_down").command, "systemctl start predastore");
   EXPECT_THAT(problem_with_code(report, "node_down").next_step, ::testing::HasSubstr("replace n3"));
   report.state.reset();
   EXPECT_THAT(problem_with_code(report, "node_down").next_step,
-              ::testing::EndsWith("start the node."));
+              ::testing::Not(::testing::HasSubstr("replace")));
 }
 
 // After the outage of an enclosure, its disks may have the only copy of the data.
@@ -187,7 +193,7 @@ TEST(Status, drives_that_a_rebuild_has_filled_lead_to_the_dead_node) {
   report.nodes[2].is_up = false;
   report.repair_settings.emplace().outages.nodes[report.nodes[2].id].has_started = true;
   EXPECT_THAT(problem_with_code(report, "drive_near_full").next_step,
-              ::testing::StartsWith("Start or replace node n3."));
+              ::testing::HasSubstr("node replace n3"));
   report.nodes[2].pools = std::set{Pool::parse("hdd").value()};
   EXPECT_THAT(problem_with_code(report, "drive_near_full").next_step,
               ::testing::StartsWith("If other files fill"));
@@ -200,15 +206,88 @@ TEST(Status, chunks_that_wait_for_a_paused_repair_lead_to_its_resumption) {
   EXPECT_EQ(problem_with_code(report, "repair_pending").command, "predastore heal resume");
 }
 
-TEST(Status, the_advice_for_a_rebuild_follows_its_state) {
+// The codes, with a dash before those of consequences.
+std::string outline(const ClusterReport& report) {
+  std::string text;
+  for (const api::Problem& problem : status_body(report, judge(report)).problems)
+    text += (problem.consequence ? " -" : " ") + problem.code;
+  return text;
+}
+
+TEST(Causes, a_stopped_node_is_one_problem_with_one_step) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_up = false;
   repair::Outage& outage = report.repair_settings.emplace().outages.nodes[report.nodes[2].id];
   outage.state = repair::OutageState::too_few_nodes;
-  EXPECT_THAT(problem_with_code(report, "node_rebuild").next_step, ::testing::StartsWith("Start"));
-  EXPECT_EQ(problem_with_code(report, "node_rebuild").command, std::nullopt);
+  report.state->repair_pending = report.state->conversion_pending = 3;
+  EXPECT_EQ(outline(report), " node_down -repair_pending -node_rebuild -conversion_pending");
+  EXPECT_EQ(problem_with_code(report, "repair_pending").command, "systemctl start predastore");
   outage.state = repair::OutageState::rebuilding;
-  EXPECT_EQ(problem_with_code(report, "node_rebuild").command, "predastore heal status");
+  report.state->is_heal_paused = true;
+  EXPECT_EQ(outline(report), " node_down -conversion_pending repair_pending node_rebuild");
+  EXPECT_EQ(problem_with_code(report, "node_rebuild").command, "predastore heal resume");
+}
+
+TEST(Causes, a_lost_drive_precedes_its_more_severe_consequences) {
+  ClusterReport report = three_nodes();
+  report.nodes.resize(1);
+  report.shards_on_one_node = 3;
+  report.copies.wanted = 2;
+  report.state->repair_pending = 3;
+  report.nodes[0].drives.resize(3);
+  shard::DriveInfo& drive = report.nodes[0].drives[1];
+  drive.place = "/mnt/b";
+  drive.state = shard::DriveState::failed;
+  drive.is_given_up = true;
+  EXPECT_EQ(outline(report), " drive_lost -metadata_copies -repair_pending");
+}
+
+TEST(Causes, without_a_quorum_no_step_waits_for_a_rebuild) {
+  ClusterReport report = three_nodes();
+  report.nodes.pop_back();
+  report.state.reset();
+  for (cluster::NodeReport& node : report.nodes) {
+    node.drives.emplace_back().is_unreconciled = true;
+    node.is_drive_good = false;
+  }
+  EXPECT_EQ(outline(report), " no_quorum -data_unavailable -drive_rebuilding -drive_rebuilding");
+  EXPECT_EQ(problem_with_code(report, "drive_rebuilding").command, "predastore recover");
+}
+
+TEST(Causes, a_full_cluster_names_the_node_that_needs_a_drive) {
+  ClusterReport report = three_nodes();
+  for (cluster::NodeReport& node : report.nodes) node.drives.emplace_back().place = "/mnt/a";
+  report.nodes[1].drives[0].state = shard::DriveState::full;
+  EXPECT_EQ(outline(report), " no_space -drive_full");
+  EXPECT_EQ(problem_with_code(report, "no_space").resource, "cluster");
+  EXPECT_EQ(problem_with_code(report, "no_space").command,
+            "predastore drive add NEW_PATH --node n2");
+}
+
+TEST(Causes, a_running_node_that_is_too_old_needs_an_upgrade_and_no_start) {
+  ClusterReport report = three_nodes();
+  report.nodes[2].is_up = false;
+  report.upgrade.refused = {"n3"};
+  EXPECT_EQ(outline(report), " node_outdated -node_down");
+}
+
+TEST(Status, a_pool_on_one_disk_has_a_figure_for_disks) {
+  ClusterReport report = three_nodes();
+  const Pool hdd = Pool::parse("hdd").value();
+  add_drives(report, Pool{}, {100, 100, 100});
+  add_drives(report, hdd, {400});
+  report.nodes[0].drives.back().status.disk = 7;
+  report.nodes[0].drives.resize(4, report.nodes[0].drives.back());
+  report.state->pools.rings[0].algorithm_version = ring::kByDriveVersion;
+  report.state->pools.rings[0].slots[0].drives = 3;
+  report.selections.insert({hdd, {2, 1}});
+  const api::PoolStatus pool = status_body(report, judge(report)).pools.value().at(1);
+  EXPECT_EQ(pool.drive_failures_left, 1U);
+  EXPECT_EQ(pool.file_system_failures_left, 0U);
+  const api::Tolerance left = pool.tolerance.value();
+  EXPECT_EQ(left.summary, std::nullopt);
+  EXPECT_EQ(left.reason, "the drives of node n1 share a disk");
+  EXPECT_EQ(left.drive.except.at(0).drive, "/mnt/default");
 }
 
 }  // namespace

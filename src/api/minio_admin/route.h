@@ -9,9 +9,6 @@
 namespace predastore::admin {
 class Dispatcher;
 }
-namespace predastore::cluster {
-class ClusterView;
-}
 
 namespace predastore::minio_admin {
 
@@ -35,9 +32,7 @@ struct IdentityRoute {
 
 // The parts of a node that cluster routes use. They belong to the home loop.
 struct Cluster {
-  Clock& clock;
   admin::Dispatcher& dispatcher;
-  cluster::ClusterView& view;
 };
 
 struct ClusterCall {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "cluster/members/members_file.h"
 #include "journal/compare/replica_position.h"
 #include "journal/restore/drive_scan.h"

@@ -92,8 +92,7 @@ Task<Result<FeatureHealth>> check_backups(backup::ScheduledBackups* source, Inst
   FeatureHealth health;
   PREDA_CO_TRY(const auto backups, co_await source->fetch_health(deadline));
   if (!backups) co_return health;
-  if (!backups->problem.empty())
-    health.findings.push_back({{.advice = &kBackupAdvice}, backups->problem, !backups->is_overdue});
+  if (!backups->problem.empty()) health.add(kBackupAdvice, !backups->is_overdue, backups->problem);
   health.metrics.gauge(
       "predastore_backup_age_seconds",
       "Age of the last verified scheduled backup, or of the schedule if there is none.",
@@ -110,8 +109,7 @@ Task<Result<FeatureHealth>> check_restore(meta::MetaService* meta, Instant deadl
   PREDA_CO_TRY(const auto state, co_await meta->cluster_state(deadline));
   if (!state.is_sweep_off) co_return health;
   PREDA_CO_TRY(const auto notes, co_await backup::restore_notes(meta, deadline));
-  for (const std::string& note : notes)
-    health.findings.push_back({{.advice = &kRestoreAdvice}, note});
+  for (const std::string& note : notes) health.add_warning(kRestoreAdvice, note);
   co_return health;
 }
 

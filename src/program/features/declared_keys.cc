@@ -37,10 +37,11 @@ class UndeclaredPublicWatch final : public PeriodicTask {
     const std::string& node_name = host_.options.config.node_name;
     for (const auto& [name, bucket] : buckets_) {
       if (bucket.undeclared.empty()) continue;
-      health.findings.push_back(
-          {{.node = node_name, .advice = &kUndeclaredPublicAdvice},
-           fmt::format("bucket {} is public ({}), which the apply file of node {} does not declare",
-                       name, bucket.undeclared, node_name)});
+      health.add_warning(
+          kUndeclaredPublicAdvice,
+          fmt::format("bucket {} is public ({}), which the apply file of node {} does not declare",
+                      name, bucket.undeclared, node_name),
+          {.node = node_name});
     }
     co_return health;
   }
@@ -98,9 +99,10 @@ Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadli
   const node::Config& config = host->options.config;
   FeatureHealth health;
   const auto warn = [&](const std::string& place, const std::string& id) {
-    health.findings.push_back({{.node = config.node_name, .advice = &kRevokedSecretAdvice},
-                               place + " of node " + config.node_name +
-                                   " declares a revoked secret for access key " + id});
+    health.add_warning(
+        kRevokedSecretAdvice,
+        place + " of node " + config.node_name + " declares a revoked secret for access key " + id,
+        {.node = config.node_name});
   };
   const auto& root = config.startup.root_key;
   if (root && !config.startup.minio.uses_default_key &&
@@ -114,9 +116,10 @@ Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadli
   if (const node::ApplyFile* file = config.startup.apply_file.get()) {
     const std::string& problem = file->read_error.empty() ? file->apply_error : file->read_error;
     if (!problem.empty())
-      health.findings.push_back(
-          {{.node = config.node_name, .advice = &kApplyFileAdvice},
-           "the apply file of node " + config.node_name + " is not applied: " + problem});
+      health.add_warning(
+          kApplyFileAdvice,
+          "the apply file of node " + config.node_name + " is not applied: " + problem,
+          {.node = config.node_name});
   }
   co_return health;
 }

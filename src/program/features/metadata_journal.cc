@@ -46,8 +46,7 @@ Task<Result<FeatureHealth>> check_journal(journal::Journal* source, Instant dead
   if (!fetched && fetched.error().code != ErrorCode::NotFound) co_return fetched.error();
   if (!fetched) co_return health;
   const cluster::JournalHealth& journal = *fetched;
-  if (!journal.problem.empty())
-    health.findings.push_back({{.advice = &kJournalAdvice}, journal.problem, !journal.is_overdue});
+  if (!journal.problem.empty()) health.add(kJournalAdvice, !journal.is_overdue, journal.problem);
   health.describe = [journal](api::Status& status) { status.journal = journal_status(journal); };
   health.metrics.gauge("predastore_journal_lag_seconds",
                        "Age of the oldest metadata change that the data drives could not restore.",

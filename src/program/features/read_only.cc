@@ -11,9 +11,8 @@ constexpr cluster::Advice kReadOnlyAdvice{
 // No failure is allowed: the node verifies neither its shards nor its metadata copies.
 Task<Result<FeatureHealth>> report_read_only(const node::Config* config, Instant /*deadline*/) {
   FeatureHealth health;
-  const admin::Finding finding{
-      {.node = config->node_name, .advice = &kReadOnlyAdvice}, config->read_only_reason, false};
-  health.copies = FeatureHealth::Copies{0, finding};
+  health.add_error(kReadOnlyAdvice, config->read_only_reason, {config->node_name});
+  health.needs.push_back({cluster::NeedKind::unverified});
   co_return health;
 }
 

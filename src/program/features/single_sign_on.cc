@@ -127,8 +127,7 @@ class SignOnWatch final : public PeriodicTask {
     watch(provider);
     if (is_enabled() && host_.env.clock.now() >= recheck_at_) wake();
     const auto warn = [&](const cluster::Advice& advice, const std::string& text) {
-      health.findings.push_back(
-          {{.node = config().node_name, .advice = &advice}, "node " + config().node_name + text});
+      health.add_warning(advice, "node " + config().node_name + text, {.node = config().node_name});
     };
     if (!problem_.empty()) warn(kProviderAdvice, " cannot use the identity provider: " + problem_);
     if (!undeclared_.empty())

@@ -152,9 +152,9 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
     cluster::ClusterReport report = co_await view.look(test->now() + 2s);
     cluster::Verdict verdict = cluster::judge(report);
     EXPECT_EQ(verdict.state, cluster::State::degraded);
-    EXPECT_EQ(verdict.repair_pending, 0U);
+    EXPECT_EQ(report.state->repair_pending, 0U);
     EXPECT_TRUE(report.state && report.state->conversion_pending == 1);
-    EXPECT_EQ(verdict.failures_left, 0U);
+    EXPECT_EQ(verdict.tolerances.node.count, 0);
     test->network_->up(NodeId{3});
     co_await test->start(2);
     const Instant deadline = test->now() + 60s;
@@ -166,7 +166,7 @@ TEST_F(NodeCluster, with_one_node_gone_objects_read_and_write_and_repair_makes_i
              test->now() < deadline);
     EXPECT_EQ(verdict.state, cluster::State::healthy);
     EXPECT_TRUE(report.state && report.state->conversion_pending == 0);
-    EXPECT_EQ(verdict.failures_left, 1U);
+    EXPECT_EQ(verdict.tolerances.node.count, 1);
     const auto through_it = co_await test->get(*test->nodes_[2], "during");
     EXPECT_TRUE(through_it.has_value() && *through_it == during);
     co_await test->stop_all();

@@ -200,8 +200,8 @@ TEST_F(Balancing, a_cluster_is_not_healthy_until_its_second_node_is_in_the_ring)
   const Instant deadline = scheduler_.now() + 60s;
   bool was_explained = false;
   for (auto now = verdict(); now.state != cluster::State::healthy; now = verdict()) {
-    ASSERT_LT(scheduler_.now(), deadline) << ::testing::PrintToString(now.reasons);
-    was_explained = was_explained || now.reasons.back().ends_with("entered the ring yet");
+    ASSERT_LT(scheduler_.now(), deadline) << ::testing::PrintToString(now.reasons());
+    was_explained = was_explained || now.reasons().back().ends_with("entered the ring yet");
     pass(20ms);
   }
   EXPECT_TRUE(was_explained);

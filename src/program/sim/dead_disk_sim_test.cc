@@ -71,7 +71,7 @@ class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<Fil
       if (++polls_ % 16 == 0) write(3'000);
       return polls_ % 4 == 0 && verdict().state == cluster::State::healthy;
     });
-    EXPECT_TRUE(is_healthy) << ::testing::PrintToString(verdict().reasons);
+    EXPECT_TRUE(is_healthy) << ::testing::PrintToString(verdict().reasons());
     EXPECT_EQ(count_unreadable(), 0U);
   }
   // Repair takes what it may. Then the client fills the machines before `damaged` further.
@@ -88,7 +88,7 @@ class DeadDisks : public ObjectCluster, public ::testing::WithParamInterface<Fil
     while (fullest_drive_before(std::max<std::size_t>(damaged, 1)) < goal && !HasFailure())
       write(300'000);
     const cluster::Verdict degraded = verdict();
-    EXPECT_TRUE(degraded.is_writable) << ::testing::PrintToString(degraded.reasons);
+    EXPECT_TRUE(is_writable(degraded)) << ::testing::PrintToString(degraded.reasons());
     EXPECT_EQ(count_unreadable(), 0U);
   }
   // With a margin, because a shard is up to 5 % of these drives.
@@ -147,12 +147,13 @@ INSTANTIATE_TEST_SUITE_P(Filled, DeadDisks, ::testing::ValuesIn(filled_layouts()
 TEST_P(DeadDisks, uploads_continue_and_a_replacement_restores_health) {
   const cluster::Verdict permitted = verdict();
   const auto [nodes, drives, fullness] = GetParam();
-  EXPECT_EQ(permitted.drive_failures_left > 0, nodes > 2 || drives > 1);
-  EXPECT_EQ(permitted.failures_left, nodes < 3 ? 0 : tunables_.rs.parity_shards);
-  if (permitted.drive_failures_left > 0) lose_and_replace_drives(1);
-  if (permitted.drive_failures_left > 1 && nodes > 1 && !HasFailure())
-    lose_and_replace_drives(permitted.drive_failures_left);
-  if (permitted.failures_left > 0 && !HasFailure()) lose_and_replace_nodes(permitted.failures_left);
+  EXPECT_EQ(permitted.tolerances.drive.count > 0, nodes > 2 || drives > 1);
+  EXPECT_EQ(permitted.tolerances.node.count, nodes < 3 ? 0 : tunables_.rs.parity_shards);
+  if (permitted.tolerances.drive.count > 0) lose_and_replace_drives(1);
+  if (permitted.tolerances.drive.count > 1 && nodes > 1 && !HasFailure())
+    lose_and_replace_drives(static_cast<std::uint32_t>(permitted.tolerances.drive.count));
+  if (permitted.tolerances.node.count > 0 && !HasFailure())
+    lose_and_replace_nodes(static_cast<std::uint32_t>(permitted.tolerances.node.count));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ class Redundancy : public ObjectCluster {
     for (RingSlot& slot : ring.slots) slot.zone = "z" + std::to_string((slot.node.value() - 1) % 3);
     ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
   }
-  bool tolerates_a_zone() { return verdict().zone_failures_left == 1U; }
+  bool tolerates_a_zone() { return verdict().tolerances.zone.count == 1; }
   bool is_any_on(std::size_t machine) {
     return std::ranges::any_of(layouts(), [&](const ChunkLayout& layout) {
       return std::ranges::any_of(layout.places, [&](const ShardPlace& place) {
@@ -90,7 +90,7 @@ TEST_F(Redundancy, a_narrowed_write_does_not_make_a_readable_cluster_unavailable
   ASSERT_GT(state().conversion_pending, 0U);
   EXPECT_EQ(count_unreadable(), 0U);
   EXPECT_EQ(verdict().state, cluster::State::degraded);
-  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("before this outage")));
+  EXPECT_THAT(verdict().reasons(), ::testing::Contains(::testing::HasSubstr("before this outage")));
 }
 
 TEST_F(Redundancy, the_setting_allows_or_rejects_writes_without_a_spare_shard) {
@@ -125,7 +125,7 @@ TEST_F(Redundancy, a_full_node_without_a_substitute_rejects_writes_and_status_sa
     pass(2s);
   }
   EXPECT_TRUE(all_have_scheme({2, 1}));
-  EXPECT_FALSE(verdict().is_writable);
+  EXPECT_FALSE(is_writable(verdict()));
   make_room(2);
   EXPECT_TRUE(holds_within(30s, [this] { return put("b", "k").has_value(); }));
   EXPECT_TRUE(all_have_scheme({2, 1}));
@@ -136,7 +136,7 @@ TEST_F(Redundancy, a_full_node_with_a_substitute_costs_no_write_and_no_shard) {
   fill(3);
   put_many("during");
   EXPECT_TRUE(all_have_scheme({2, 1}));
-  EXPECT_TRUE(verdict().is_writable);
+  EXPECT_TRUE(is_writable(verdict()));
 }
 
 TEST_F(Redundancy, shards_that_no_longer_fit_on_their_node_are_rebuilt_elsewhere) {
@@ -158,8 +158,9 @@ TEST_F(Redundancy, a_running_node_without_drives_is_rebuilt_after_the_delay) {
   // Requests reveal the failure.
   ASSERT_TRUE(holds_within(
       120s, [this] { return put("b", "during") && verdict().state == cluster::State::degraded; }));
-  EXPECT_TRUE(holds_within(60s, [this] { return !is_any_on(3) && verdict().failures_left == 1; }));
-  EXPECT_THAT(verdict().warnings, ::testing::Contains(::testing::HasSubstr("were rebuilt")));
+  EXPECT_TRUE(
+      holds_within(60s, [this] { return !is_any_on(3) && verdict().tolerances.node.count == 1; }));
+  EXPECT_THAT(verdict().warnings(), ::testing::Contains(::testing::HasSubstr("were rebuilt")));
   kill(1);
   EXPECT_EQ(count_unreadable(), 0U);
 }
@@ -173,7 +174,7 @@ TEST_F(Redundancy, substitutes_stay_in_their_zone) {
   EXPECT_EQ(state().misplaced_count, 0U);
   cluster_->start(1);
   EXPECT_TRUE(holds_within(60s, [this] { return tolerates_a_zone(); }));
-  EXPECT_EQ(verdict().may_fail, "any 1 node, or any 1 zone");
+  EXPECT_EQ(verdict().may_fail.phrase, "any 1 node, or any 1 zone");
 }
 
 TEST_F(Redundancy, chunks_that_were_written_without_a_zone_are_spread_when_it_returns) {
@@ -205,8 +206,8 @@ TEST_F(Redundancy, a_full_zone_rejects_writes_until_it_has_space) {
     ASSERT_FALSE(stored);
     EXPECT_EQ(stored.error().code, ErrorCode::NoSpace) << stored.error().to_string();
   }
-  EXPECT_FALSE(verdict().is_writable);
-  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("a zone is full")));
+  EXPECT_FALSE(is_writable(verdict()));
+  EXPECT_THAT(verdict().reasons(), ::testing::Contains(::testing::HasSubstr("a zone is full")));
   make_room(2);
   pass(6s);
   put_each_form("b", "accepted");
@@ -222,7 +223,7 @@ TEST_F(Redundancy, an_upgraded_cluster_keeps_writing_beside_a_full_zone) {
   pass(12s);
   put_each_form("b", "accepted");
   EXPECT_GT(state().misplaced_count, 0U);
-  EXPECT_TRUE(verdict().is_writable);
+  EXPECT_TRUE(is_writable(verdict()));
   ASSERT_TRUE(run(meta::settings::kStrictZones.put(meta(), 1, soon())));
   pass(5s);
   EXPECT_FALSE(put("b", "rejected"));
@@ -235,7 +236,7 @@ TEST_F(Redundancy, existing_chunks_are_checked_and_spread_when_zones_are_assigne
   options.is_heal_paused = true;
   ASSERT_TRUE(run(meta().set_cluster_options(options, soon())));
   assign_zones();
-  EXPECT_THAT(verdict().warnings, ::testing::Contains(::testing::HasSubstr("being verified")));
+  EXPECT_THAT(verdict().warnings(), ::testing::Contains(::testing::HasSubstr("being verified")));
   options.is_heal_paused = false;
   ASSERT_TRUE(run(meta().set_cluster_options(options, soon())));
   ASSERT_TRUE(holds_within(90s, [this] { return tolerates_a_zone(); }));

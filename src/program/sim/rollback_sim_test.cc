@@ -195,7 +195,7 @@ TEST_F(SimulatedRollback, every_node_reports_it_also_after_the_leader_fails) {
     gateway_ = (leader + offset) % 3;
     EXPECT_FALSE(serves());
     EXPECT_FALSE(put("data", "more"));
-    EXPECT_THAT(verdict().reasons, ::testing::Contains(HasSubstr("was rolled back")));
+    EXPECT_THAT(verdict().reasons(), ::testing::Contains(HasSubstr("was rolled back")));
   }
 }
 

@@ -86,7 +86,7 @@ class SafeTime : public ::testing::TestWithParam<int> {
     EXPECT_LE(std::abs(lag_of(created->created_ms).count()), 1000);
   }
   std::vector<std::string> warnings() {
-    return cluster::judge(run(0, node(0).view().look(scheduler_.now() + 3s))).warnings;
+    return cluster::judge(run(0, node(0).view().look(scheduler_.now() + 3s))).warnings();
   }
 
   Scheduler scheduler_{35};

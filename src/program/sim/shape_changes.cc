@@ -398,10 +398,11 @@ Task<Result<void>> ShapeChanges::ask_health() {
   const std::shared_ptr<Life> life = cluster_.next_up(next_);
   if (life == nullptr) co_return make_error(ErrorCode::Unavailable, "no machine is up");
   PREDA_CO_TRY(const cluster::Verdict verdict, co_await call_on(life, ask_status(life)));
-  if (verdict.state == cluster::State::healthy && verdict.failures_left >= options_.tolerated)
+  if (verdict.state == cluster::State::healthy &&
+      std::cmp_greater_equal(verdict.tolerances.node.count, options_.tolerated))
     co_return Result<void>{};
-  std::string why = fmt::format("{} failures left", verdict.failures_left);
-  for (const std::string& reason : verdict.reasons) why += "; " + reason;
+  std::string why = fmt::format("{} failures left", verdict.tolerances.node.count);
+  for (const std::string& reason : verdict.reasons()) why += "; " + reason;
   co_return make_error(ErrorCode::Unavailable, std::move(why));
 }
 

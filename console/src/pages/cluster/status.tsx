@@ -29,9 +29,27 @@ export function StaleNotice({ status: { data, error, loadedMs } }: { status: Res
   );
 }
 
+type Problem = Schema<"Problem">;
+
+/** A cause and its consequences. */
+type Group = [Problem, ...Problem[]];
+
+/** A page that filters the list can start it with a consequence, which has the step of its cause. */
+function groupByCause(problems: Problem[]): Group[] {
+  const groups: Group[] = [];
+  for (const problem of problems) {
+    const last = groups.at(-1);
+    if (problem.consequence && last?.[0].next_step === problem.next_step) last.push(problem);
+    else groups.push([problem]);
+  }
+  return groups;
+}
+
+const isCritical = (group: Group): boolean => group.some(({ severity }) => severity === "critical");
+
 interface ProblemsProps {
-  /** The most severe first. */
-  problems: Schema<"Problem">[];
+  /** Each cause precedes its consequences. */
+  problems: Problem[];
   linkNodes?: boolean;
 }
 
@@ -40,19 +58,21 @@ const NODE_REPEATS_SHOWN = 2;
 /** Every kind of problem is visible. A large cluster can repeat one for each node, so only those repeats collapse. */
 export function Problems({ problems, linkNodes }: ProblemsProps) {
   const counts = new Map<string, number>();
-  const repeats = problems.filter(({ code, node }) => {
+  const groups = groupByCause(problems);
+  const repeats = groups.filter((group) => {
+    const [{ code, node }] = group;
     const earlier = counts.get(code) ?? 0;
     counts.set(code, earlier + 1);
-    return node !== undefined && earlier >= NODE_REPEATS_SHOWN;
+    return node !== undefined && earlier >= NODE_REPEATS_SHOWN && !isCritical(group);
   });
   const rest = repeats.length > 1 ? repeats : [];
   return (
     <div class="problem-groups">
-      <ProblemList problems={problems.filter((problem) => !rest.includes(problem))} linkNodes={linkNodes} />
+      <ProblemList groups={groups.filter((group) => !rest.includes(group))} linkNodes={linkNodes} />
       {rest.length > 0 && (
         <details>
           <summary>The same on other nodes or drives ({rest.length})</summary>
-          <ProblemList problems={rest} linkNodes={linkNodes} />
+          <ProblemList groups={rest} linkNodes={linkNodes} />
         </details>
       )}
     </div>
@@ -64,18 +84,18 @@ export function MutedProblems({ problems }: ProblemsProps) {
     <div class="problem-groups">
       <details>
         <summary>{plural(problems.length, "muted problem")}</summary>
-        <ProblemList problems={problems} linkNodes />
+        <ProblemList groups={groupByCause(problems)} linkNodes />
       </details>
     </div>
   );
 }
 
-function ProblemList({ problems, linkNodes }: ProblemsProps) {
+function ProblemList({ groups, linkNodes }: { groups: Group[]; linkNodes?: boolean }) {
   return (
     <ul class="plain-list problems" aria-label="Problems">
-      {problems.map((problem, index) => {
-        const { severity, text, next_step, command, node, muted_until_ms: mutedUntil } = problem;
-        const tone = severity === "critical" ? "danger" : isRisk(problem) ? "warning" : "info";
+      {groups.map((group, index) => {
+        const [{ text, next_step, command, node, muted_until_ms: mutedUntil }, ...effects] = group;
+        const tone = isCritical(group) ? "danger" : group.some(isRisk) ? "warning" : "info";
         return (
           <li key={index} class={`tone-${tone}`}>
             <Icon name={TONE_ICONS[tone]} size={18} />
@@ -83,8 +103,13 @@ function ProblemList({ problems, linkNodes }: ProblemsProps) {
               <p class="strong">
                 <Message text={text} />
               </p>
+              {effects.map((effect) => (
+                <p key={effect.text}>
+                  As a result: <Message text={effect.text} />
+                </p>
+              ))}
               <p class="muted">
-                <Message text={next_step.replace(/run: (predastore .*)$/, "run `$1`")} />{" "}
+                <Message text={next_step} />{" "}
                 {mutedUntil !== undefined && `Muted until ${formatTime(mutedUntil)}. `}
                 {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
               </p>

@@ -1,7 +1,7 @@
 import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
 import { latestStatus } from "../../api/status";
-import { Button, Card, ErrorNotice, Facts, Loaded, Name, Notice, Progress, StateBadge } from "../../components";
+import { Button, Card, ErrorNotice, Facts, Loaded, Message, Name, Notice, Progress, StateBadge } from "../../components";
 import { formatBytes, formatCount, formatDuration, formatPercent, formatRate, plural } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
 import { useStore } from "../../lib/store";
@@ -96,7 +96,7 @@ function RepairProgress({ heal }: { heal: Heal }) {
               <Name value={bucket === undefined ? `Object ${object_id}` : `${bucket}/${key}`} />, chunk {chunk}
             </p>
           ))}
-          Restore the missing nodes or drives. <code>predastore heal status</code> lists the chunks.
+          <code>predastore heal lost</code> lists the objects. {heal.next_step && <Message text={heal.next_step} />}
         </Notice>
       )}
     </>

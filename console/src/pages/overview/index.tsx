@@ -35,10 +35,7 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
   const risks = status.state === "healthy" ? status.problems.filter(isRisk).length : 0;
   const tone = isStale ? "neutral" : risks > 0 ? "warning" : stateTone(status.state);
   const hasQuorum = !status.problems.some(({ code }) => code === "no_quorum");
-  const readable = status.problems.some(({ code }) => code === "key_written_off")
-    ? "Objects under written-off keys cannot be read."
-    : "All data is readable.";
-  const reads = status.readable ? readable : "Some data cannot be read.";
+  const reads = status.readable ? "All data is readable." : "Some data cannot be read.";
   return (
     <section class={`card health tone-${tone}`}>
       <div class="health-summary">
@@ -60,23 +57,16 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
   );
 }
 
-/** `may_fail` is a phrase such as "any 1 drive; no node" or "nothing: CAUSE". It also names the exceptions. */
-function FaultTolerance({ status: { may_fail: phrase, state } }: { status: Status }) {
-  const isNone = phrase.startsWith("nothing");
-  // The cause after "nothing more" is not shown, because it repeats the first problem.
-  const [, figure = phrase, cause] =
-    /^(nothing|any \d+ file systems?): (.*?)(?: \(on separate disks.*)?$/.exec(phrase) ?? [];
-  const tolerance = figure
-    .replace(/(^|or )any /g, "$1")
-    .replace(/; no node$/, "")
-    .replace(" but ", ", except ");
+function FaultTolerance({ status: { tolerance, state } }: { status: Status }) {
+  if (!tolerance) return null;
+  const { summary, reason } = tolerance;
   return (
     <div class="health-tolerance">
       <p class="hint">Fault tolerance</p>
-      <p class={isNone && state !== "healthy" ? "strong field-error" : "strong"}>{isNone ? "None" : tolerance}</p>
-      {cause && (
+      <p class={!summary && state !== "healthy" ? "strong field-error" : "strong"}>{capitalize(summary ?? "none")}</p>
+      {reason && (
         <p class="hint">
-          <Message text={cause} />
+          <Message text={reason} />
         </p>
       )}
     </div>

@@ -52,7 +52,7 @@ const COLUMNS: Column<Pool>[] = [
   {
     header: "May fail",
     // The list of problems has the cause.
-    cell: (pool) => (pool.in_use ? capitalize(pool.may_fail.replace(/^(nothing[^:]*):.*/, "$1")) : "No data yet"),
+    cell: (pool) => (pool.in_use ? capitalize(pool.tolerance?.summary ?? "nothing") : "No data yet"),
   },
 ];
 

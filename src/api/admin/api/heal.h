@@ -66,12 +66,13 @@ struct Heal {
   std::vector<HealingNode> nodes{};
   std::uint64_t chunks_acknowledged = 0;  // Unrepairable, and not counted in `chunks_left`.
   std::vector<ShardScan> scans{};
+  std::optional<std::string> next_step{};  // For the unrepairable chunks, as in the status.
 };
 BOOST_DESCRIBE_STRUCT(Heal, (),
                       (state, percent, chunks_done, chunks_left, chunks_waiting,
                        chunks_unrepairable, bytes_done, bytes_left, bytes_per_second,
                        limit_bytes_per_second, elapsed_seconds, seconds_left, by_redundancy,
-                       damaged, nodes, chunks_acknowledged, scans))
+                       damaged, nodes, chunks_acknowledged, scans, next_step))
 
 struct ListLostObjects {
   std::string cursor{};  // From the previous page. Valid on every node, and after restarts.
@@ -99,8 +100,10 @@ struct LostObjects {
   std::vector<ShardScan> scans{};  // These may find further losses.
   // A node or drive is offline or being removed, so unlisted objects may be unreadable too.
   bool storage_offline = false;
+  std::optional<std::string> next_step{};  // For the listed objects, as in the status.
 };
-BOOST_DESCRIBE_STRUCT(LostObjects, (), (objects, cursor, versions_scanned, scans, storage_offline))
+BOOST_DESCRIBE_STRUCT(LostObjects, (),
+                      (objects, cursor, versions_scanned, scans, storage_offline, next_step))
 
 inline constexpr Endpoint<Empty, Heal> kGetHeal{"GET", "/v1/heal"};
 inline constexpr Endpoint<ListLostObjects, LostObjects> kListLostObjects{"POST",

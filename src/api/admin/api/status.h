@@ -97,8 +97,10 @@ struct Upgrade {
   std::optional<std::int64_t> seconds_left{};  // Until the level rises automatically.
   std::vector<std::string> waits_for{};        // Nodes that do not support the next level.
   bool held = false;                           // By an operator.
+  // Present after `--upgrade now`: the level rises as soon as all nodes support a higher one.
+  std::optional<bool> requested{};
 };
-BOOST_DESCRIBE_STRUCT(Upgrade, (), (next_level, seconds_left, waits_for, held))
+BOOST_DESCRIBE_STRUCT(Upgrade, (), (next_level, seconds_left, waits_for, held, requested))
 
 struct TaskStatus {
   std::string name{};
@@ -143,10 +145,38 @@ struct Problem {
   // What is affected: NODE, NODE:DRIVE, the name of a bucket, pool, target or check, or `cluster`.
   std::string resource{};
   std::optional<std::int64_t> muted_until_ms{};  // Since 1970. Only in `muted`.
+  // Present if the problem follows from the nearest earlier one without this field. It then has
+  // the `next_step` and the `command` of that cause.
+  std::optional<bool> consequence{};
 };
 BOOST_DESCRIBE_STRUCT(Problem, (),
                       (code, severity, text, next_step, command, node, drive, resource,
-                       muted_until_ms))
+                       muted_until_ms, consequence))
+
+struct ExceptedDrive {
+  std::string node{};
+  std::string drive{};
+};
+BOOST_DESCRIBE_STRUCT(ExceptedDrive, (), (node, drive))
+
+struct DomainTolerance {
+  std::uint32_t count = 0;  // How many more may fail, whichever they are.
+  // What allows no more, such as chunks, queued_chunk, voters, metadata_copies, key or unverified.
+  std::string limit{};
+  std::vector<ExceptedDrive> except{};  // These stop their node, and must not fail.
+};
+BOOST_DESCRIBE_STRUCT(DomainTolerance, (), (count, limit, except))
+
+// The further failures that would leave all data readable.
+struct Tolerance {
+  DomainTolerance drive{};
+  DomainTolerance disk{};  // Drives on one disk fail together.
+  DomainTolerance node{};
+  std::optional<DomainTolerance> zone{};  // Absent if the ring names no zone.
+  std::optional<std::string> summary{};   // Such as "any 1 node". Absent if nothing may fail.
+  std::optional<std::string> reason{};    // Why the layout allows no more. Absent after a fault.
+};
+BOOST_DESCRIBE_STRUCT(Tolerance, (), (drive, disk, node, zone, summary, reason))
 
 // Both nodes are running, but the first cannot reach the second.
 struct FailingPath {
@@ -202,10 +232,13 @@ struct PoolStatus {
   std::uint32_t drive_failures_left = 0;
   std::string may_fail{};
   Capacity capacity{};
+  std::optional<std::uint32_t> file_system_failures_left{};  // As for the cluster.
+  std::optional<Tolerance> tolerance{};
 };
 BOOST_DESCRIBE_STRUCT(PoolStatus, (),
                       (name, state, in_use, full, overflows_to, rs, failures_left,
-                       drive_failures_left, may_fail, capacity))
+                       drive_failures_left, may_fail, capacity, file_system_failures_left,
+                       tolerance))
 
 // A cluster that follows this one, by its last report.
 struct StandbyContact {
@@ -274,8 +307,9 @@ struct Status {
   // Whether the other drives have space to rebuild any one drive. Otherwise some of its shards wait
   // for its replacement. Absent without shards.
   std::optional<bool> drive_rebuild_fits{};
-  std::vector<Problem> problems{};  // The most severe first.
-  std::vector<Problem> muted{};     // Omitted from `problems`, `reasons` and `warnings`.
+  // Each cause precedes its consequences. The cause of the most severe problem is first.
+  std::vector<Problem> problems{};
+  std::vector<Problem> muted{};  // Omitted from `problems`, `reasons` and `warnings`.
   std::vector<FailingPath> failing_paths{};
   std::vector<FailingTask> failing_tasks{};
   // Every node that is known to run has reported its own view.
@@ -296,6 +330,7 @@ struct Status {
   std::optional<MinioFiles> minio_files{};            // Only those of the responding node.
   // Absent in a cluster without pools, and without a quorum.
   std::optional<std::vector<PoolStatus>> pools{};
+  std::optional<Tolerance> tolerance{};  // Absent while the cluster waits for an upgrade.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -305,7 +340,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        drive_rebuild_seconds, drive_rebuild_fits, problems, muted, failing_paths,
                        failing_tasks, complete, capacity, node, zone_failures_left,
                        conversion_pending, misplaced_chunks, file_system_failures_left, journal,
-                       notifications, standby, standbys, minio_files, pools))
+                       notifications, standby, standbys, minio_files, pools, tolerance))
 
 struct MuteRequest {
   std::string code{};

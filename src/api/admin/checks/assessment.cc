@@ -53,11 +53,11 @@ MetricsPage problem_metrics(const api::Status& status) {
 }
 
 api::Status describe_health(const Services& services, const Assessment& health,
-                            const std::vector<FeatureHealth>& features) {
+                            const std::vector<CheckResult>& results) {
   api::Status status = status_body(health.report, health.verdict);
   status.node = services.node_name;
-  for (const FeatureHealth& each : features) {
-    if (each.describe) each.describe(status);
+  for (const CheckResult& each : results) {
+    if (each.health && each.health->describe) each.health->describe(status);
   }
   const std::set<NodeId>& draining = services.view.sources().registry.draining();
   for (std::size_t i = 0; i < status.nodes.size(); ++i) {
@@ -110,16 +110,18 @@ Task<Assessment> assess_health(const Services* services, PolicySurvey* policies,
   (void)co_await retries.join();
 
   const WallTime now = services->view.sources().time.now();
-  std::vector<FeatureHealth> features = collect_results(health.report, std::move(results));
-  features.push_back(check_nodes(health.report, now));
-  health.verdict = judge_with_features(health.report, features);
-  health.status = describe_health(*services, health, features);
+  cluster::Health features = combine_results(health.report, results);
+  check_self_reported_files(health.report, now, features);
+  health.verdict = judge(health.report, features);
+  health.status = describe_health(*services, health, results);
   mutes.apply(health.verdict, health.status, now);
   MetricsPage page = problem_metrics(health.status);
   add_capacity_metrics(page, health.status);
   health.metrics = page.families();
-  for (const FeatureHealth& each : features)
-    std::ranges::copy(each.metrics.families(), std::back_inserter(health.metrics));
+  for (const CheckResult& each : results) {
+    if (each.health)
+      std::ranges::copy(each.health->metrics.families(), std::back_inserter(health.metrics));
+  }
   co_return health;
 }
 

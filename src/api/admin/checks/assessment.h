@@ -7,8 +7,8 @@
 
 namespace predastore::admin {
 
-// The health of the cluster. `status`, the console, the metrics and the maintenance probe only
-// present it.
+// The health of the cluster. `status`, the console, the metrics, the probes, the maintenance guard
+// and `mc admin info` only present it.
 struct Assessment {
   cluster::ClusterReport report;
   cluster::Verdict verdict;  // its state agrees with `status`

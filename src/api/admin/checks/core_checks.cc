@@ -32,6 +32,9 @@ constexpr cluster::Advice kNodeCertificateAdvice{
     "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
 constexpr cluster::Advice kS3CertificateAdvice{"s3_certificate",
                                                "Replace the file in `s3.tls_certificate`."};
+constexpr cluster::Advice kIneffectivePolicyAdvice{
+    "ineffective_policy",
+    "Correct the part of the statement that has no effect, and save the policy."};
 constexpr cluster::Advice kUncheckedPoliciesAdvice{
     "check_unknown", "Each status request continues the check.", "status"};
 constexpr cluster::Advice kMembersFileAdvice{
@@ -39,13 +42,13 @@ constexpr cluster::Advice kMembersFileAdvice{
     "Make the directory writable, or set `meta = false` in the node's own `[[nodes]]` section."};
 
 void check_certificates(const std::string& node, const cluster::CertificateState& state,
-                        WallTime now, std::vector<Finding>& findings) {
+                        WallTime now, cluster::Health& health) {
   const WallTime s3_expiry{std::chrono::milliseconds{state.s3_ends_ms}};
   if (state.s3_ends_ms != 0 && s3_expiry <= now + kS3ExpiryNotice)
-    findings.push_back({{.node = node, .advice = &kS3CertificateAdvice},
-                        fmt::format("the S3 certificate of node {} {} at {} UTC", node,
-                                    s3_expiry > now ? "expires" : "expired", utc_text(s3_expiry)),
-                        s3_expiry > now});
+    health.add(kS3CertificateAdvice, s3_expiry > now,
+               fmt::format("the S3 certificate of node {} {} at {} UTC", node,
+                           s3_expiry > now ? "expires" : "expired", utc_text(s3_expiry)),
+               {.node = node});
   const WallTime expiry{std::chrono::milliseconds{state.ends_ms}};
   if (state.ends_ms == 0 || expiry > now + kExpiryNotice) return;
   const std::string& obstacle = state.renewal_problem;
@@ -53,10 +56,10 @@ void check_certificates(const std::string& node, const cluster::CertificateState
       obstacle.empty() ? "is renewed automatically. Run `predastore cert renew` only if other TLS "
                          "clients, such as Prometheus, verify the node with ca.pem"
                        : "its renewal is overdue: " + obstacle;
-  findings.push_back({{.node = node, .advice = &kNodeCertificateAdvice},
-                      fmt::format("the certificate of node {} (serial {}) expires at {} UTC and {}",
-                                  node, state.serial, utc_text(expiry), outlook),
-                      obstacle.empty()});
+  health.add(kNodeCertificateAdvice, obstacle.empty(),
+             fmt::format("the certificate of node {} (serial {}) expires at {} UTC and {}", node,
+                         state.serial, utc_text(expiry), outlook),
+             {.node = node});
 }
 
 }  // namespace
@@ -64,12 +67,10 @@ void check_certificates(const std::string& node, const cluster::CertificateState
 Task<Result<FeatureHealth>> check_policies(PolicySurvey* survey, Instant deadline) {
   PREDA_CO_TRY(const auto warnings, co_await survey->fetch_warnings(deadline));
   FeatureHealth health;
-  for (const std::string& text : warnings)
-    health.findings.push_back({{cluster::ProblemKind::ineffective_policy}, text});
+  for (const std::string& text : warnings) health.add_warning(kIneffectivePolicyAdvice, text);
   if (const std::size_t count = survey->unchecked_count(); count > 0)
-    health.findings.push_back(
-        {{.advice = &kUncheckedPoliciesAdvice},
-         fmt::format("the policies of {} buckets are not checked yet", count)});
+    health.add_warning(kUncheckedPoliciesAdvice,
+                       fmt::format("the policies of {} buckets are not checked yet", count));
   co_return health;
 }
 
@@ -79,12 +80,13 @@ Task<Result<FeatureHealth>> check_key_limits(access::AccessCache* identities, Wa
   if (!state) co_return state.error();
   FeatureHealth health;
   for (const std::string& id : access::find_unlimited_keys(**state, now.time_since_epoch() / 1ms)) {
-    if (health.findings.size() == kListedUnlimitedKeysMax) break;
-    health.findings.push_back(
-        {{.advice = &kUnlimitedKeyAdvice, .resource = id},
-         fmt::format("access key {} has full access to S3, and the first key of its user is "
-                     "limited or was deleted",
-                     id)});
+    if (health.problems.size() == kListedUnlimitedKeysMax) break;
+    health.add_warning(
+        kUnlimitedKeyAdvice,
+        fmt::format("access key {} has full access to S3, and the first key of its user is "
+                    "limited or was deleted",
+                    id),
+        {.resource = id});
   }
   co_return health;
 }
@@ -100,11 +102,12 @@ Task<Result<FeatureHealth>> check_jobs(meta::MetaService* meta, Instant deadline
     const bool has_failed = job.state == JobState::failed && std::ranges::none_of(all, supersedes);
     const bool waits = job.state == JobState::running && jobs::is_waiting(job.progress);
     if (info_of(job.kind).has_health_check || !(has_failed || waits)) continue;
-    health.findings.push_back(
-        {{.advice = &kJobAdvice, .resource = std::string{name_of(job.kind)}},
-         fmt::format("job {} ({}) {}; `predastore job ls` shows why", job.id.value(),
-                     name_of(job.kind),
-                     waits ? "is waiting" : "has failed, and is retried until you cancel it")});
+    health.add_warning(
+        kJobAdvice,
+        fmt::format("job {} ({}) {}; `predastore job ls` shows why", job.id.value(),
+                    name_of(job.kind),
+                    waits ? "is waiting" : "has failed, and is retried until you cancel it"),
+        {.resource = std::string{name_of(job.kind)}});
   }
   co_return health;
 }
@@ -127,27 +130,27 @@ Task<Result<FeatureHealth>> check_class_parity(meta::MetaService* meta, Instant 
   if (std::ranges::none_of(topology.classes, inherits_scheme)) co_return health;
   PREDA_CO_TRY(const auto buckets, co_await meta->list_buckets(deadline));
   for (const auto& [name, bucket] : cluster::weakened_classes(topology, buckets))
-    health.findings.push_back(
-        {{.advice = &kWeakClassAdvice, .resource = name},
-         fmt::format("new objects of storage class {} get fewer parity shards than bucket {} "
-                     "specifies, because the pool of the class is too small",
-                     name, bucket)});
+    health.add_warning(
+        kWeakClassAdvice,
+        fmt::format("new objects of storage class {} get fewer parity shards than bucket {} "
+                    "specifies, because the pool of the class is too small",
+                    name, bucket),
+        {.resource = name});
   co_return health;
 }
 
-FeatureHealth check_nodes(const cluster::ClusterReport& report, WallTime now) {
-  FeatureHealth health;
+void check_self_reported_files(const cluster::ClusterReport& report, WallTime now,
+                               cluster::Health& health) {
   for (const cluster::NodeReport& node : report.nodes) {
     if (!node.own) continue;
-    check_certificates(node.name, node.own->certificates, now, health.findings);
+    check_certificates(node.name, node.own->certificates, now, health);
     if (const auto& problem = node.own->members_file_problem)
-      health.findings.push_back({{.node = node.name, .advice = &kMembersFileAdvice},
-                                 fmt::format("node {} failed to write {} and would bootstrap a new "
-                                             "cluster after losing its storage",
-                                             node.name, *problem),
-                                 false});
+      health.add_error(kMembersFileAdvice,
+                       fmt::format("node {} failed to write {} and would bootstrap a new "
+                                   "cluster after losing its storage",
+                                   node.name, *problem),
+                       {.node = node.name});
   }
-  return health;
 }
 
 }  // namespace predastore::admin

@@ -15,6 +15,7 @@ Task<Result<FeatureHealth>> check_jobs(meta::MetaService* meta, Instant deadline
 Task<Result<FeatureHealth>> check_class_parity(meta::MetaService* meta, Instant deadline);
 bool may_have_weak_class(const cluster::ClusterReport& report);
 // The certificates and the members file of each node.
-FeatureHealth check_nodes(const cluster::ClusterReport& report, WallTime now);
+void check_self_reported_files(const cluster::ClusterReport& report, WallTime now,
+                               cluster::Health& health);
 
 }  // namespace predastore::admin

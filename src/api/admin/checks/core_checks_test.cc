@@ -16,11 +16,13 @@ constexpr std::int64_t kDayMs = 86'400'000;
 std::string severity_of(cluster::CertificateState state) {
   cluster::ClusterReport report = cluster::three_nodes();
   report.nodes[1].own = cluster::SelfReport{.certificates = std::move(state)};
-  const std::vector<Finding> findings = check_nodes(report, WallTime{24h}).findings;
+  cluster::Health health;
+  check_self_reported_files(report, WallTime{24h}, health);
+  const std::vector<cluster::Problem>& findings = health.problems;
   if (findings.empty()) return "none";
   EXPECT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings[0].cause.node, "n2");
-  return findings[0].is_warning ? "warning" : "error";
+  EXPECT_EQ(findings[0].subject.node, "n2");
+  return findings[0].is_warning() ? "warning" : "error";
 }
 
 TEST(CertificateCheck, a_prepared_renewal_is_only_a_warning) {
@@ -70,13 +72,13 @@ TEST(ClassCheck, warns_until_the_class_has_its_own_scheme) {
   bucket.rs = {1, 2};
   ASSERT_TRUE(world.run(service.create_bucket(bucket, deadline)));
 
-  const auto findings = world.run(check_class_parity(&service, deadline)).value().findings;
+  const auto findings = world.run(check_class_parity(&service, deadline)).value().problems;
   ASSERT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings[0].cause.resource, "STANDARD_IA");
-  EXPECT_TRUE(findings[0].is_warning);
+  EXPECT_EQ(findings[0].subject.resource, "STANDARD_IA");
+  EXPECT_TRUE(findings[0].is_warning());
   cold.rs = RsConfig{1, 1};
   ASSERT_TRUE(world.run(service.set_storage_class({cold, true, false, true}, deadline)));
-  EXPECT_TRUE(world.run(check_class_parity(&service, deadline)).value().findings.empty());
+  EXPECT_TRUE(world.run(check_class_parity(&service, deadline)).value().problems.empty());
 }
 
 }  // namespace

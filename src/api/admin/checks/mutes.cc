@@ -80,14 +80,21 @@ Result<void> Mutes::remove(const api::UnmuteRequest& request, WallTime now) {
 }
 
 void Mutes::apply(cluster::Verdict& verdict, api::Status& status, WallTime now) const {
+  bool is_cause_muted = false;
   for (api::Problem& problem : std::exchange(status.problems, {})) {
     const auto mute = std::ranges::find_if(entries, [&](const api::Mute& each) {
       return covers(each, problem) && !has_expired(each, now);
     });
+    // The first remaining consequence takes the place of a muted cause.
+    if (is_cause_muted) problem.consequence.reset();
+    is_cause_muted = mute != entries.end() && !problem.consequence;
     if (mute == entries.end()) {
+      // An operator mutes this warning after deleting the affected objects.
+      if (problem.code == "key_written_off") status.readable = false;
       status.problems.push_back(std::move(problem));
       continue;
     }
+    problem.consequence.reset();
     std::erase(problem.severity == "warning" ? status.warnings : status.reasons, problem.text);
     problem.muted_until_ms = mute->until_ms;
     status.muted.push_back(std::move(problem));

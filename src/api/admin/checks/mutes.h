@@ -19,7 +19,7 @@ struct Mutes {
   // Mutes the problems of `status` that the request selects.
   Result<void> add(const api::MuteRequest& request, const api::Status& status, WallTime now);
   Result<void> remove(const api::UnmuteRequest& request, WallTime now);
-  // Moves the muted problems to `status.muted`, and corrects both states.
+  // Moves the muted problems to `status.muted`, and sets what depends on the others.
   void apply(cluster::Verdict& verdict, api::Status& status, WallTime now) const;
 
   std::string encode() const;

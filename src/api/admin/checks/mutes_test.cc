@@ -14,11 +14,10 @@ constexpr cluster::Advice kLagAdvice{"lag", "Wait."};
 class MutesTest : public ::testing::Test {
  protected:
   void add_lag(const std::string& bucket, bool is_warning = false) {
-    health_.findings.push_back(
-        {{.advice = &kLagAdvice, .resource = bucket}, bucket + " lags", is_warning});
+    health_.add(kLagAdvice, is_warning, bucket + " lags", {.resource = bucket});
   }
   api::Status status() const {
-    cluster::Verdict verdict = judge_with_features(report_, {health_});
+    cluster::Verdict verdict = judge(report_, health_);
     api::Status body = status_body(report_, verdict);
     Mutes::decode(mutes_.encode()).value_or(Mutes{}).apply(verdict, body, now_);
     EXPECT_EQ(body.state, name_of(verdict.state));
@@ -52,7 +51,7 @@ TEST_F(MutesTest, a_mute_covers_no_other_resource_and_no_higher_severity) {
   ASSERT_TRUE(mute("lag"));
   add_lag("b", true);
   EXPECT_THAT(status().warnings, ::testing::ElementsAre("b lags"));
-  health_.findings[0].is_warning = false;
+  health_.problems[0].severity = cluster::Severity::error;
   EXPECT_THAT(status().reasons, ::testing::ElementsAre("a lags"));
 }
 
@@ -62,6 +61,22 @@ TEST_F(MutesTest, reduced_redundancy_stays_degraded) {
   EXPECT_TRUE(status().reasons.empty());
   EXPECT_EQ(status().state, "degraded");
   EXPECT_EQ(status().failures_left, 0U);
+}
+
+TEST_F(MutesTest, a_consequence_takes_the_place_of_its_muted_cause) {
+  report_.nodes[2].is_up = false;
+  report_.state->repair_pending = report_.state->conversion_pending = 1;
+  ASSERT_TRUE(mute("node_down"));
+  EXPECT_EQ(status().problems.at(0).consequence, std::nullopt);
+  EXPECT_EQ(status().problems.at(1).consequence, true);
+}
+
+TEST_F(MutesTest, data_is_not_readable_until_a_written_off_key_is_muted) {
+  static constexpr cluster::Advice kWrittenOff{"key_written_off", "Restore the key."};
+  health_.add_warning(kWrittenOff, "a key was written off");
+  EXPECT_FALSE(status().readable);
+  ASSERT_TRUE(mute("key_written_off"));
+  EXPECT_TRUE(status().readable);
 }
 
 TEST_F(MutesTest, planned_work_is_muted_before_the_node_stops) {

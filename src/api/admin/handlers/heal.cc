@@ -6,7 +6,7 @@
 #include "admin/route.h"
 #include "base/text.h"
 #include "cluster/health/acknowledged_loss.h"
-#include "cluster/health/offline_drives.h"
+#include "cluster/health/data_loss.h"
 #include "cluster/health/repair_outlook.h"
 #include "meta/owners.h"
 #include "meta/state/state.h"
@@ -19,13 +19,8 @@ namespace {
 constexpr Duration kNameSearchTimeout = 3s;
 constexpr std::size_t kLostPageObjects = 1000;
 
-// Empty unless the leader has responded and has scanned the repair queue.
-repair::HealProgress leader_progress(const cluster::ClusterReport& report) {
-  for (const cluster::NodeReport& node : report.nodes) {
-    if (node.is_up && report.leader == node.id && node.heal.progress.is_leading)
-      return node.heal.progress;
-  }
-  return {};
+std::string loss_advice(const cluster::ClusterReport& report) {
+  return advice_for(next_step(loss_evidence(report)), true).next_step;
 }
 
 // The work for nodes that are down, which is not in the repair queue.
@@ -126,6 +121,7 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
       co_await call.object_names.find(std::move(damaged), call.deadline(kNameSearchTimeout));
 
   api::Heal heal = heal_totals(progress, report);
+  if (heal.chunks_unrepairable > 0) heal.next_step = loss_advice(report);
   heal.chunks_acknowledged = report.acknowledged_chunks.size();
   if (heal.state == "waiting" && heal.chunks_waiting + heal.chunks_unrepairable <
                                      report.state->repair_pending + heal.chunks_acknowledged)
@@ -154,16 +150,9 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
   co_return heal;
 }
 
-const char* loss_state(const cluster::ClusterReport& report, const repair::HealProgress& progress) {
-  for (const cluster::NodeReport& node : report.nodes) {
-    if ((node.may_hold_data && !node.is_up) ||
-        std::ranges::any_of(node.drives, cluster::is_offline))
-      return "unavailable";
-  }
-  const std::uint64_t unreadable = std::max<std::uint64_t>(progress.chunks_by_redundancy[0], 1);
-  const bool is_surveyed = !progress.is_paused && progress.chunks_unconfirmed == 0 &&
-                           progress.chunks_left >= report.state->repair_pending;
-  return is_surveyed && progress.chunks_unrepairable >= unreadable ? "lost" : "suspected";
+const char* loss_state(const cluster::LossEvidence& evidence) {
+  if (evidence.is_node_down || evidence.is_drive_offline) return "unavailable";
+  return evidence.is_confirmed && !evidence.is_repair_paused ? "lost" : "suspected";
 }
 
 Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLostObjects request) {
@@ -179,7 +168,7 @@ Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLost
   // The queue does not show a chunk whose shards are readable, but do not match its checksum.
   for (const repair::DamagedChunk& chunk : progress.damaged) query.ids.insert(chunk.object_id);
   api::LostObjects lost{.scans = running_scans(report)};
-  const std::string state = loss_state(report, progress);
+  const std::string state = loss_state(loss_evidence(report));
   lost.storage_offline = state == "unavailable" || !report.state->unsettled_nodes.empty();
   const Instant until = call.deadline(kNameSearchTimeout);
   do {
@@ -198,6 +187,7 @@ Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLost
     query.cursor = std::move(page->cursor);
   } while (!query.cursor.empty() && lost.objects.size() < kLostPageObjects &&
            call.env.clock.now() < until);
+  if (!lost.objects.empty()) lost.next_step = loss_advice(report);
   if (!query.cursor.empty()) lost.cursor = to_hex(as_bytes(query.cursor));
   co_return lost;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/checks/assessment.h"
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
 #include "base/text.h"
@@ -86,11 +87,12 @@ Task<Result<api::JoinedNode>> join_node(const Call& call, api::JoinNode request)
 }
 
 // Maintenance announces that a running node will stop.
-Result<void> check_no_reliance_on_suspects(const cluster::ClusterReport& report, NodeId id) {
+Result<void> check_no_reliance_on_suspects(const Assessment& health, NodeId id) {
+  const cluster::ClusterReport& report = health.report;
   const auto node = std::ranges::find(report.nodes, id, &cluster::NodeReport::id);
   if (node == report.nodes.end() || !node->is_up || !node->may_hold_data) return {};
   const std::string suspects = cluster::describe_suspect_drives(report, id);
-  if (suspects.empty() || cluster::judge(report).failures_left > 0) return {};
+  if (suspects.empty() || health.verdict.tolerances.node.count > 0) return {};
   return make_error(ErrorCode::Conflict, "node " + node->name + " must not stop yet: " + suspects);
 }
 
@@ -108,8 +110,8 @@ Task<Result<api::Maintenance>> set_maintenance(const Call& call, api::Maintenanc
   if (node.is_departed)
     co_return make_error(ErrorCode::Conflict, "node " + node.name + " has been removed");
   const cluster::SelfReportRequest fresh;
-  const cluster::ClusterReport report = co_await call.survey.fetch(fresh);
-  PREDA_CO_CHECK(check_no_reliance_on_suspects(report, node.node));
+  const Assessment health = co_await assess_health(&call, &call.policy_survey, fresh);
+  PREDA_CO_CHECK(check_no_reliance_on_suspects(health, node.node));
   PREDA_CO_CHECK(co_await kMaintenance.put(call.meta, 1, call.deadline(), id));
   co_return request;
 }

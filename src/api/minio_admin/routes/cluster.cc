@@ -4,7 +4,7 @@
 
 #include "admin/api/options.h"
 #include "admin/api/targets.h"
-#include "admin/status.h"
+#include "admin/checks/assessment.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/routes/admin_calls.h"
 #include "model/rs_scheme.h"
@@ -12,8 +12,6 @@
 
 namespace predastore::minio_admin {
 namespace {
-
-constexpr Duration kNodePollTimeout = 1500ms;
 
 Task<Result<void>> set_quota(const ClusterCall& context) {
   PREDA_CO_TRY(const std::string bucket, context.call.parameter("bucket"));
@@ -129,8 +127,8 @@ json::array describe_servers(const cluster::ClusterReport& report, const api::St
   return servers;
 }
 
-json::object describe_cluster(const cluster::ClusterReport& report, const api::BucketList& list) {
-  const api::Status status = admin::status_body(report, cluster::judge(report));
+json::object describe_cluster(const admin::Assessment& health, const api::BucketList& list) {
+  const api::Status& status = health.status;
   const Usage usage = usage_of(list.buckets);
   DriveCounts drives;
   json::object info;
@@ -141,7 +139,7 @@ json::object describe_cluster(const cluster::ClusterReport& report, const api::B
   info["versions"].emplace_object()["count"] = usage.versions;
   info["deletemarkers"].emplace_object()["count"] = usage.delete_markers;
   info["usage"].emplace_object()["size"] = usage.bytes;
-  info["servers"] = describe_servers(report, status, drives);
+  info["servers"] = describe_servers(health.report, status, drives);
   json::object& backend = info["backend"].emplace_object();
   backend["backendType"] = "Erasure";
   backend["onlineDisks"] = drives.online;
@@ -166,9 +164,8 @@ Task<Result<void>> show_info(const ClusterCall& context) {
   const admin::RouteMatch buckets = match_of(context, api::kListBuckets);
   PREDA_CO_CHECK(co_await authorize_admin(context, status));
   PREDA_CO_TRY(const auto list, co_await call_admin<api::BucketList>(context, buckets, ""));
-  const cluster::ClusterReport report =
-      co_await context.cluster.view.look(context.cluster.clock.now() + kNodePollTimeout);
-  json::object info = describe_cluster(report, list);
+  const admin::Assessment health = co_await context.cluster.dispatcher.assess();
+  json::object info = describe_cluster(health, list);
   // Scripts read the ARN of a target that they have defined, which only root can do.
   if (context.call.caller().type == access::Identity::Type::root) {
     const admin::RouteMatch match = match_of(context, api::kListTargets);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "env/clock.h"
 #include "meta/meta_service.h"
@@ -12,8 +11,5 @@ namespace predastore::cluster {
 // Empty if the refit may start. `is_urgent`: a node of the ring is nearly full.
 Task<Result<std::string>> fetch_refit_obstacle(meta::MetaService* meta, RingRecord ring,
                                                bool is_urgent, WallTime now, Instant deadline);
-
-// The start of the warning in ClusterReport::notes.
-inline constexpr std::string_view kRefitPostponed = "balancing is postponed";
 
 }  // namespace predastore::cluster

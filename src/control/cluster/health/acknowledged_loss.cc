@@ -79,7 +79,7 @@ Result<std::string> acknowledge_loss(const ClusterReport& report,
     if (node.may_hold_data && !node.is_up)
       return rejected("node " + node.name + " is down, and may have intact shards. Start it");
     for (const shard::DriveInfo& drive : node.drives) {
-      if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
+      if (is_offline(drive))
         return rejected(
             fmt::format("drive {} of node {} is offline, and may have intact shards. "
                         "Bring it back, or replace it",
@@ -98,13 +98,13 @@ Result<std::string> acknowledge_loss(const ClusterReport& report,
   return fmt::to_string(fmt::join(digests, " "));
 }
 
-void warn_of_acknowledged_loss(const ClusterReport& report, Verdict& verdict) {
+void warn_of_acknowledged_loss(const ClusterReport& report, Health& health) {
   const std::size_t count = report.acknowledged_chunks.size();
   if (count == 0) return;
-  verdict.add_warning({.advice = &kDataLostAdvice},
-                      fmt::format("an operator has acknowledged the loss of {} chunk{}. The state "
-                                  "and `may fail` describe the remaining data",
-                                  count, count == 1 ? "" : "s"));
+  health.add_warning(kDataLostAdvice,
+                     fmt::format("an operator has acknowledged the loss of {} chunk{}. The state "
+                                 "and `may fail` describe the remaining data",
+                                 count, count == 1 ? "" : "s"));
 }
 
 }  // namespace predastore::cluster

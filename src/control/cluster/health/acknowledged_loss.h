@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "meta/setting.h"
 
 // A lost chunk that cannot be deleted would keep the cluster degraded, and so hide later faults. An
@@ -26,6 +26,6 @@ std::vector<repair::DamagedChunk> find_new_losses(const ClusterReport& report,
 Result<std::string> acknowledge_loss(const ClusterReport& report,
                                      const repair::HealProgress& leader);
 
-void warn_of_acknowledged_loss(const ClusterReport& report, Verdict& verdict);
+void warn_of_acknowledged_loss(const ClusterReport& report, Health& health);
 
 }  // namespace predastore::cluster

@@ -43,8 +43,8 @@ TEST_F(AcknowledgedLoss, is_a_warning_that_hides_no_later_fault) {
   EXPECT_NE(judge(seen()).state, State::healthy);
   ASSERT_TRUE(acknowledge());
   EXPECT_EQ(judge(seen()).state, State::healthy);
-  EXPECT_EQ(judge(seen()).failures_left, 1U);
-  EXPECT_THAT(judge(seen()).warnings,
+  EXPECT_EQ(judge(seen()).tolerances.node.count, 1);
+  EXPECT_THAT(judge(seen()).warnings(),
               ::testing::ElementsAre(::testing::HasSubstr("loss of 1 chunk.")));
 
   queue_chunk(false);
@@ -53,7 +53,7 @@ TEST_F(AcknowledgedLoss, is_a_warning_that_hides_no_later_fault) {
   queue_chunk(true);
   EXPECT_FALSE(judge(seen()).is_readable);
   ASSERT_TRUE(acknowledge());
-  EXPECT_EQ(judge(seen()).repair_pending, 1U);
+  EXPECT_EQ(seen().state->repair_pending, 1U);
 }
 
 TEST_F(AcknowledgedLoss, ends_with_a_repair) {
@@ -75,8 +75,9 @@ TEST_F(AcknowledgedLoss, hides_no_loss_that_a_new_leader_finds_first) {
   queue_chunk(true);
   ASSERT_TRUE(acknowledge());
   leader() = repair::HealProgress{};
+  leader().is_leading = true;
   queue_chunk(true);
-  EXPECT_THAT(judge(seen()).reasons, ::testing::Contains(::testing::HasSubstr("beyond repair")));
+  EXPECT_THAT(judge(seen()).reasons(), ::testing::Contains(::testing::HasSubstr("beyond repair")));
 }
 
 TEST_F(AcknowledgedLoss, requires_a_loss_all_nodes_all_drives_and_the_complete_queue) {

@@ -168,6 +168,8 @@ UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::Clus
   report.refused = names_of(plan.refused);
   report.build = meta::build_with(record, state.feature_level);
   report.is_held = plan.is_held;
+  report.is_requested =
+      record.wish == meta::UpgradeWish::now && record.wished_at == state.feature_level;
   const Duration left = options.write_epoch_interval * static_cast<std::int64_t>(plan.epochs_left);
   report.seconds_left = std::chrono::duration_cast<std::chrono::seconds>(left).count();
   return report;
@@ -425,10 +427,6 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
     if (!status->adoption_progress.empty()) text += " (" + status->adoption_progress + ")";
     report->unverified.push_back(std::move(text));
   }
-  if (std::ranges::any_of(status->drives, [](const auto& each) { return each.scrub.is_checking; }))
-    report->unverified.push_back(fmt::format(
-        "node {} is checking its shard files after a crash, or after a drive was copied",
-        entry->name));
   entry->drives = std::move(status->drives);
   entry->upkeep = status->upkeep;
   entry->integrity = status->integrity;

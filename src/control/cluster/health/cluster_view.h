@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/health/peers.h"
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "cluster/health/voter_check.h"
 #include "cluster/local_node.h"
 #include "env/environment.h"

@@ -2,13 +2,18 @@
 
 #include <string>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 namespace predastore::cluster {
 
-// Adds a reason for each suspect drive. Warns of drives that are slow or have repeated faults, and
-// of scrubs that are overdue or have failed.
-void check_drives(const ClusterReport& report, Verdict& verdict);
+// Reports the drives of a running node that have failed, are full, are damaged or are slow.
+// `is_readable`: all data can be read without the failed ones.
+void check_drives(const ClusterReport& report, const NodeReport& node, bool is_readable,
+                  Health& health);
+
+// A lost drive is only a warning, because its shards are in the repair queue. Those of a node's
+// last drive in a pool are not.
+void check_last_drives(const ClusterReport& part, Health& health);
 
 // Explains why the nodes other than `leaving` cannot be relied on yet. Empty if they have no
 // suspect drive.

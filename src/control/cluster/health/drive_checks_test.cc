@@ -20,10 +20,9 @@ class DriveChecks : public ::testing::Test {
     sent.drives = {drive_};
     report_.nodes[1].drives = decode_node_status(as_bytes(encode_node_status(sent))).value().drives;
     EXPECT_EQ(report_.nodes[1].drives.at(0).scrub, drive_.scrub);
-    verdict_ = {};
-    check_drives(report_, verdict_);
+    verdict_ = judge(report_);
     std::set<std::string> found;
-    for (const auto& [text, cause] : verdict_.causes) found.insert(cause.advice->code);
+    for (const Problem& problem : verdict_.problems) found.emplace(problem.code());
     return found;
   }
 
@@ -46,7 +45,7 @@ TEST_F(DriveChecks, a_suspect_drive_is_a_reason_and_holds_back_only_other_nodes)
                   .total_bytes = 4,
                   .damage_count = 7};
   EXPECT_THAT(codes(), ::testing::ElementsAre("drive_suspect"));
-  EXPECT_THAT(verdict_.reasons, ::testing::ElementsAre(::testing::EndsWith("25 %")));
+  EXPECT_THAT(verdict_.reasons(), ::testing::ElementsAre(::testing::EndsWith("25 %")));
   EXPECT_THAT(describe_suspect_drives(report_, NodeId{1}), ::testing::HasSubstr("d1 of node n2"));
   EXPECT_EQ(describe_suspect_drives(report_, NodeId{2}), "");
 }
@@ -59,7 +58,7 @@ TEST_F(DriveChecks, other_conditions_are_warnings) {
   drive_.scrub.state = shard::ScrubState::failed;
   drive_.scrub.problem = "the index is damaged";
   EXPECT_TRUE(codes().contains("scrub_failed"));
-  EXPECT_TRUE(verdict_.reasons.empty());
+  EXPECT_TRUE(verdict_.reasons().empty());
 }
 
 }  // namespace

@@ -62,17 +62,19 @@ bool does_deleting_help(const ClusterReport& report) {
 }
 
 // A full drive also stops inline objects, and has a separate warning.
-void check_metadata_space(const NodeReport& node, Verdict& verdict) {
+void check_metadata_space(const NodeReport& node, Health& health) {
   if (node.is_metadata_full) {
-    verdict.add_reason(
-        {.node = node.name, .advice = &kMetadataFullAdvice},
-        fmt::format("node {} rejects uploads: the file system of its metadata is full", node.name));
+    health.add_error(
+        kMetadataFullAdvice,
+        fmt::format("node {} rejects uploads: the file system of its metadata is full", node.name),
+        {node.name});
   } else if (node.is_metadata_near_full && std::ranges::count(node.drives, shard::DriveState::full,
                                                               &shard::DriveInfo::state) == 0) {
-    verdict.add_warning({.node = node.name, .advice = &kMetadataNearFullAdvice},
-                        fmt::format("the file system of the metadata of node {} is near full: "
-                                    "small objects are stored as shards",
-                                    node.name));
+    health.add_warning(kMetadataNearFullAdvice,
+                       fmt::format("the file system of the metadata of node {} is near full: "
+                                   "small objects are stored as shards",
+                                   node.name),
+                       {node.name});
   }
 }
 

@@ -3,10 +3,16 @@
 #include <cstdint>
 #include <string>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 // What the space of drives means for an operator.
 namespace predastore::cluster {
+
+inline constexpr const char* kAddDriveCommand = "drive add NEW_PATH --node {0}{2}";
+inline constexpr const char* kAddSpaceStep =
+    "If other files fill the file system, remove them. Otherwise mount an empty disk on the "
+    "machine of {0}, and add it as a drive. You can also delete objects, or versions in a "
+    "versioned bucket, which frees their space after about 3 minutes.";
 
 // What occupies a drive that is full or near full.
 std::string describe_space(const shard::DriveInfo& drive);
@@ -14,7 +20,7 @@ std::string describe_space(const shard::DriveInfo& drive);
 // False if a full drive has no space for deletes, or would be full even without shards.
 bool does_deleting_help(const ClusterReport& report);
 
-void check_metadata_space(const NodeReport& node, Verdict& verdict);
+void check_metadata_space(const NodeReport& node, Health& health);
 
 // What the node's drives still accept, including reclaimable space.
 std::uint64_t writable_bytes(const NodeReport& node, double full_share);

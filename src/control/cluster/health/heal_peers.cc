@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "cluster/health/offline_drives.h"
+#include "cluster/health/report.h"
 #include "rpc/respond.h"
 #include "shard/drives/move_room.h"
 

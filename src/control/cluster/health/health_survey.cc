@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+#include "cluster/health/replica_checks.h"
 #include "cluster/health/self_report_checks.h"
 #include "cluster/health/time_agreement.h"
 #include "cluster/members/founders.h"
@@ -105,8 +107,12 @@ SelfReport HealthSurvey::describe_self() const {
   if (!copies.slow_place.empty())
     report.slow_copy = SlowCopy{copies.slow_place, copies.delay / 1ms};
   if (self.copies != nullptr) {
-    std::string place = self.copies->status().return_place;
-    if (!place.empty()) report.metadata_return_place = std::move(place);
+    const raft::CopiesStatus status = self.copies->status();
+    if (!status.return_place.empty()) report.metadata_return_place = status.return_place;
+    for (const DriveId& id : status.active_drives)
+      report.data_directory_drives.push_back(to_hex(id.span()));
+    for (const DriveId& id : status.passive_drives)
+      report.metadata_copy_drives.push_back(to_hex(id.span()));
   }
   const MembersFile& file = self.members_file;
   if (!file.exists() && !file.write_error().empty() && self.registry.nodes().size() > 1 &&

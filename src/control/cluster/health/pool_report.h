@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 // A pool is judged by the same rules as a cluster, from a report that omits all other pools.
 namespace predastore::cluster {

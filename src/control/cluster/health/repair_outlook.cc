@@ -6,9 +6,7 @@
 #include <utility>
 
 #include "base/count_text.h"
-#include "base/shell_word.h"
 #include "cluster/health/node_status.h"
-#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/members/large_cluster.h"
 #include "model/limits.h"
@@ -28,47 +26,46 @@ constexpr double kSeeksPerShard = 3.5;
 constexpr double kTransfersPerShard = 3.5;      // a read, at 2.5 times the cost of the write
 constexpr std::size_t kRefilledDrivesMax = 32;  // see DriveBudget::transfers_max()
 
+constexpr Advice kMaintenanceAdvice{"node_maintenance",
+                                    "End maintenance mode when the work is complete.",
+                                    "node maintenance {0} off"};
+constexpr Advice kOutageAdvice{
+    "node_rebuild",
+    "Bring the node and its drives back. Redundancy is reduced until then, or until its shards are "
+    "rebuilt."};
+constexpr Advice kPausedOutageAdvice{"node_rebuild", "Repair is paused. Resume it.", "heal resume"};
+
 std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
   using repair::OutageState;
   const std::string shards = "the shards of node " + node.name + in_pool(report);
-  const std::string remedy = node.is_up ? "Reconnect or replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
+  const std::string chunks = count_text(outage.chunks_left, "chunk", "chunks");
   switch (rebuild_state_of(report, outage)) {
     case OutageState::waiting:
       return fmt::format(
-          "{} will be rebuilt on other nodes in {}, unless it returns. To prevent this, run "
-          "`predastore node maintenance {} on`",
+          "{} will be rebuilt on other nodes in {}, unless it returns or is in maintenance mode",
           shards,
-          duration_text(std::chrono::seconds(seconds_until_rebuild(report, node).value_or(0))),
-          shell_word(node.name));
+          duration_text(std::chrono::seconds(seconds_until_rebuild(report, node).value_or(0))));
     case OutageState::disabled: return blocked + "`cluster set --rebuild-after` is `never`";
     case OutageState::maintenance: return blocked + "it is in maintenance mode";
-    case OutageState::too_many_down:
-      return blocked + "more nodes are down than the parity covers. Start them";
+    case OutageState::too_many_down: return blocked + "more nodes are down than the parity covers";
     case OutageState::too_few_nodes:
-      return blocked + "too few nodes are up for the erasure coding scheme. " + remedy;
+      return blocked + "too few nodes are up for the erasure coding scheme";
     case OutageState::no_space:
-      return fmt::format(
-          "{} are not all rebuilt: the other nodes lack the space for {}. {}, or "
-          "add capacity",
-          shards, count_text(outage.chunks_left, "chunk", "chunks"), remedy);
+      return shards + " are not all rebuilt: the other nodes lack the space for " + chunks;
     case OutageState::rebuilding:
       return report.state && report.state->is_heal_paused
-                 ? blocked + "repair is paused. Run `predastore heal resume`"
+                 ? blocked + "repair is paused"
                  : shards + " are being rebuilt on other nodes; see `predastore heal status`";
     case OutageState::incomplete:
       return fmt::format(
-          "failed to rebuild {} with a shard on node {}: too few shards are reachable, "
-          "or no other node could store one. {}",
-          count_text(outage.chunks_left, "chunk", "chunks"), node.name, remedy);
+          "failed to rebuild {} with a shard on node {}: too few shards are reachable, or no other "
+          "node could store one",
+          chunks, node.name);
     case OutageState::rebuilt: break;
   }
-  if (node.is_up) return shards + " were rebuilt on other nodes. Replace its drives";
-  if (report.pool) return shards + " were rebuilt on other nodes";  // other pools may need it
-  return fmt::format(
-      "{} were rebuilt on other nodes. Start it, or run `predastore node rm {} --dead`", shards,
-      shell_word(node.name));
+  return shards + " were rebuilt on other nodes";
 }
 
 double average_shard_bytes(const ClusterReport& report, RsConfig rs) {
@@ -274,24 +271,25 @@ std::optional<std::string> migration_advice(const ClusterReport& report) {
       to_text(*weak), to_text(report.rs));
 }
 
-void explain_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
-                     Verdict& verdict) {
+void check_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                   Health& health) {
   for (std::size_t i = 0; i < report.nodes.size(); ++i) {
     const NodeReport& node = report.nodes[i];
     if (is_in_maintenance(report, node.id)) {
-      verdict.add_warning(
-          {ProblemKind::node_maintenance, node.name},
-          fmt::format("node {0} is in maintenance mode: its shards are not rebuilt on other nodes "
-                      "while it is down. End this with `predastore node maintenance {0} off`",
-                      shell_word(node.name)));
+      health.add_warning(kMaintenanceAdvice,
+                         fmt::format("node {} is in maintenance mode: its shards are not rebuilt "
+                                     "on other nodes while it is down",
+                                     node.name),
+                         {node.name});
       continue;
     }
     for (const ClusterReport& part : parts) {
-      const NodeReport& member = part.nodes[i];
-      const repair::Outage* const outage = outage_of(part, member);
-      if (outage != nullptr && part.is_used)
-        verdict.add_warning({ProblemKind::node_rebuild, node.name},
-                            outage_text(part, member, *outage));
+      const repair::Outage* const outage = outage_of(part, part.nodes[i]);
+      if (outage == nullptr || !part.is_used) continue;
+      const bool is_paused = outage->state == repair::OutageState::rebuilding && report.state &&
+                             report.state->is_heal_paused;
+      health.add_warning(is_paused ? kPausedOutageAdvice : kOutageAdvice,
+                         outage_text(part, part.nodes[i], *outage), {node.name});
     }
   }
 }

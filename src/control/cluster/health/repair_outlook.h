@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 // What repair is going to do, for `status`.
 namespace predastore::cluster {
@@ -35,7 +35,7 @@ bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
 std::optional<std::string> migration_advice(const ClusterReport& report);
 
 // Adds a warning for each node that is down or in maintenance mode. `parts`: pool_reports().
-void explain_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
-                     Verdict& verdict);
+void check_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                   Health& health);
 
 }  // namespace predastore::cluster

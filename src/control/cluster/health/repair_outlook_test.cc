@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/testing/reports.h"
+
 namespace predastore::cluster {
 namespace {
 
@@ -98,10 +100,10 @@ TEST(RepairOutlook, a_node_that_was_rebuilt_elsewhere_is_not_counted_as_a_failur
   report.nodes[5].is_up = false;
   repair::Outage& outage = report.repair_settings->outages.nodes[NodeId{6}];
   outage.state = repair::OutageState::rebuilt;
-  EXPECT_EQ(judge(report).failures_left, 1U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 1);
   report.nodes[4].is_up = false;
   EXPECT_EQ(judge(report).state, State::degraded);
-  EXPECT_EQ(judge(report).failures_left, 0U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 0);
   outage.state = repair::OutageState::incomplete;
   EXPECT_EQ(judge(report).state, State::unavailable);
 }
@@ -128,13 +130,10 @@ TEST(RepairOutlook, a_large_cluster_is_advised_to_migrate_chunks_with_one_parity
 TEST(RepairOutlook, status_says_when_a_node_that_is_down_is_rebuilt) {
   ClusterReport report = full_cluster(6, 1);
   report.repair_settings->outages.nodes[NodeId{2}].down_seconds = 600;
-  Verdict verdict;
-  explain_outages(report, {report}, verdict);
-  EXPECT_TRUE(verdict.warnings.empty());  // it has returned, and the record is obsolete
+  EXPECT_TRUE(judge(report).warnings().empty());  // it has returned, and the record is obsolete
   report.nodes[1].is_up = false;
-  explain_outages(report, {report}, verdict);
-  ASSERT_EQ(verdict.warnings.size(), 1U);
-  EXPECT_NE(verdict.warnings[0].find("n2 will be rebuilt on other nodes in 50 min"),
+  EXPECT_NE(problem_with(judge(report), "node_rebuild")
+                .text.find("n2 will be rebuilt on other nodes in 50 min"),
             std::string::npos);
 }
 

@@ -2,16 +2,44 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "env/utc.h"
 
 namespace predastore::cluster {
 namespace {
 
-constexpr Advice kVoterWithoutLeader{
+constexpr Advice kNoQuorum{
+    "no_quorum",
+    "Check the network between the voters, and correct the cause of any that cannot vote. If most "
+    "of them have lost their metadata, run `systemctl stop predastore` on one machine, and run the "
+    "command there. It shows the newest source and what would be lost.",
+    "recover", true};
+constexpr Advice kNoReplica{
+    "no_quorum",
+    "No metadata replica works. If its file system is full, free space. If it is read-only, "
+    "restart the node. If the metadata is damaged or lost, run `systemctl stop predastore` on one "
+    "machine, and run the command there.",
+    "recover", true};
+constexpr Advice kNoQuorumWithSpace{
+    "no_quorum",
+    "Start the voters that are down, or free space in the data directories of the full ones.",
+    nullptr, true};
+constexpr Advice kRolledBack{
+    "metadata_rolled_back",
+    "Run `systemctl stop predastore` on one machine, keep the other nodes running, and run the "
+    "command there. It shows the newest source and what would be lost. To continue without the "
+    "newer changes, add --accept-loss.",
+    "recover", true};
+constexpr Advice kFewVoters{"few_voters", "Add voters until there are at least three.",
+                            "meta add NODE"};
+constexpr Advice kFewCopies{"metadata_copies",
+                            "Replace the failed drives, or wait for the copies to synchronize.",
+                            "drive ls --node {0}"};
+constexpr Advice kVoterFailed{
     "voter_failed",
-    "The node cannot catch up without a leader. Correct the cause that the message names, and "
-    "start the voters that are down. If no leader appears, stop one node and run `predastore "
-    "recover` there."};
+    "Wait for the node to catch up before you stop another one. If it does not, check its log.",
+    "meta ls"};
 constexpr Advice kVoterLagging{
     "voter_lagging",
     "Stop no other voter until it has caught up. If the lag remains, check the node's network and "
@@ -60,21 +88,23 @@ constexpr Advice kCopySlow{
     "the disk of the data directory.",
     "drive ls --node {0}"};
 
-void explain_uncounted_replica(const ClusterReport& report, const NodeReport& node,
-                               Verdict& verdict) {
+// Then no leader can appear, however long the operator waits.
+bool have_all_voters_failed(const ClusterReport& report) {
+  const auto has_failed = [](const NodeReport& node) { return !node.voter_failure.empty(); };
+  const auto may_vote = [&](const NodeReport& node) { return node.is_voter && !has_failed(node); };
+  return std::ranges::any_of(report.nodes, has_failed) &&
+         std::ranges::none_of(report.nodes, may_vote);
+}
+
+void check_uncounted_replica(const ClusterReport& report, const NodeReport& node, Health& health) {
   const ReplicaCondition& replica = node.replica;
-  ProblemCause cause{ProblemKind::voter_failed, node.name};
+  const Advice* advice = replica.is_lagging ? &kVoterLagging : &kVoterFailed;
   if (replica.is_damaged)
-    cause.advice =
-        replica.is_repair_blocked || !report.state ? &kStateRepairBlocked : &kStateRepairing;
-  else if (replica.is_lagging)
-    cause.advice = &kVoterLagging;
-  else if (!report.state)
-    cause.advice = &kVoterWithoutLeader;
+    advice = replica.is_repair_blocked || !report.state ? &kStateRepairBlocked : &kStateRepairing;
   const char* const effect =
       replica.is_damaged || replica.is_lagging ? "provides no metadata redundancy" : "cannot vote";
-  verdict.add_reason(std::move(cause),
-                     fmt::format("node {} {}: {}", node.name, effect, node.voter_failure));
+  health.add_error(*advice, fmt::format("node {} {}: {}", node.name, effect, node.voter_failure),
+                   {node.name});
 }
 
 // The scrub fails with the recorded damage only if no other replica or copy can replace the log.
@@ -83,73 +113,78 @@ bool is_only_log_damaged(const meta::MetadataIntegrity& integrity) {
          integrity.problem->starts_with(integrity.fault->detail);
 }
 
-void allow_no_failure(Verdict& verdict) {
-  verdict.failures_left = verdict.drive_failures_left = 0;
-  for (Verdict& pool : verdict.pools) {
-    pool.failures_left = pool.drive_failures_left = 0;
-    if (pool.zone_failures_left) pool.zone_failures_left = 0;
-    pool.may_fail = "nothing more";
-  }
-}
-
 void check_integrity(const NodeReport& node, const meta::MetadataIntegrity& integrity,
-                     Verdict& verdict) {
-  const auto cause = [&node](const Advice& advice) {
-    return ProblemCause{.node = node.name, .advice = &advice};
-  };
+                     Health& health) {
   if (const auto& damage = integrity.damage; damage && damage->is_tolerated) {
-    verdict.add_reason(
-        cause(kOnlyStateDamaged),
-        fmt::format("the only copy of the metadata, in {} of node {}, is damaged: {}",
-                    damage->directory, node.name, damage->detail));
-    verdict.is_readable = false;
-    allow_no_failure(verdict);
+    health.add_error(kOnlyStateDamaged,
+                     fmt::format("the only copy of the metadata, in {} of node {}, is damaged: {}",
+                                 damage->directory, node.name, damage->detail),
+                     {node.name});
+    health.needs.push_back({NeedKind::intact_metadata, -1});
   } else if (const auto& fault = integrity.fault) {
     const WallTime found{std::chrono::milliseconds{fault->found_ms}};
-    verdict.add_warning(
-        cause(kMetadataDisk),
-        fmt::format("node {} found damaged metadata on the disk of {} at {} UTC: {}", node.name,
-                    fault->directory, utc_text(found), fault->detail));
+    health.add_warning(kMetadataDisk,
+                       fmt::format("node {} found damaged metadata on the disk of {} at {} UTC: {}",
+                                   node.name, fault->directory, utc_text(found), fault->detail),
+                       {node.name});
   }
   if (integrity.difference) {
-    verdict.add_reason({.advice = &kVotersDiffer},
-                       "the metadata differs between voters: " + *integrity.difference);
-    allow_no_failure(verdict);  // any voter may have the only correct state
+    health.add_error(kVotersDiffer,
+                     "the metadata differs between voters: " + *integrity.difference);
+    health.needs.push_back({NeedKind::intact_metadata});  // any voter may have the correct state
   }
   if (is_only_log_damaged(integrity)) {
-    verdict.add_reason(cause(kOnlyLogDamaged),
-                       fmt::format("the only metadata log, on node {}, is damaged: {}", node.name,
-                                   integrity.problem.value_or("")));
-    allow_no_failure(verdict);
+    health.add_error(kOnlyLogDamaged,
+                     fmt::format("the only metadata log, on node {}, is damaged: {}", node.name,
+                                 integrity.problem.value_or("")),
+                     {node.name});
+    health.needs.push_back({NeedKind::intact_metadata});
+  } else if (integrity.has_failed || integrity.is_overdue) {
+    health.add_warning(kMetadataUnverified,
+                       fmt::format("the metadata scrub of node {} {}{}", node.name,
+                                   integrity.has_failed ? "has failed" : "is overdue",
+                                   integrity.problem ? ": " + *integrity.problem : ""),
+                       {node.name});
+  }
+}
+
+void check_copies(const ClusterReport& report, const NodeReport& node, Health& health) {
+  if (node.id == report.self) {
+    // A drive that has just returned serves shards before it counts for the copies' majority.
+    const bool lacks_witness = report.copies.wanted > 1 && report.copies.drives_to_spare == 0;
+    if (const auto shortage = shortage_of(report.copies); shortage || lacks_witness)
+      health.add_error(
+          kFewCopies,
+          shortage.value_or("too few drives have recorded which metadata copy is the newest"),
+          {node.name});
+  }
+  if (!node.own) return;
+  const SelfReport& own = *node.own;
+  if (own.copies_problem && !node.is_self)
+    health.add_error(kFewCopies, "node " + node.name + ": " + *own.copies_problem, {node.name});
+  if (const auto& place = own.metadata_return_place)
+    health.add_warning(kMetadataDisplaced,
+                       fmt::format("the metadata of node {} has failed over to another pool. It "
+                                   "returns to {} at the next start",
+                                   node.name, *place),
+                       {node.name});
+  if (const auto& copy = own.slow_copy)
+    health.add_warning(
+        kCopySlow,
+        fmt::format("the metadata copy in {} of node {} is slow: writes take {} ms longer",
+                    copy->directory, node.name, copy->delay_ms),
+        {node.name});
+}
+
+void check_quorum(const ClusterReport& report, Health& health) {
+  if (!report.state) {
+    if (report.rollback.empty())
+      health.add_error(have_all_voters_failed(report) ? kNoReplica : kNoQuorum,
+                       "the metadata has no leader with a quorum");
+    else
+      health.add_error(kRolledBack, report.rollback);
     return;
   }
-  if (integrity.has_failed || integrity.is_overdue)
-    verdict.add_warning(cause(kMetadataUnverified),
-                        fmt::format("the metadata scrub of node {} {}{}", node.name,
-                                    integrity.has_failed ? "has failed" : "is overdue",
-                                    integrity.problem ? ": " + *integrity.problem : ""));
-}
-
-void check_copy_speed(const std::string& node, const SelfReport& own, Verdict& verdict) {
-  if (const auto& place = own.metadata_return_place)
-    verdict.add_warning({.node = node, .advice = &kMetadataDisplaced},
-                        fmt::format("the metadata of node {} has failed over to another pool. It "
-                                    "returns to {} at the next start",
-                                    node, *place));
-  if (const auto& copy = own.slow_copy)
-    verdict.add_warning(
-        {.node = node, .advice = &kCopySlow},
-        fmt::format("the metadata copy in {} of node {} is slow: writes take {} ms longer",
-                    copy->directory, node, copy->delay_ms));
-}
-
-constexpr Advice kNoQuorumWithSpace{
-    "no_quorum",
-    "Start the voters that are down, or free space in the data directories of the full ones.",
-    nullptr, true};
-
-// A full voter still confirms reads, so the cluster keeps its leader.
-void check_write_quorum(const ClusterReport& report, Verdict& verdict) {
   int voters = 0;
   int down = 0;
   int full = 0;
@@ -159,30 +194,41 @@ void check_write_quorum(const ClusterReport& report, Verdict& verdict) {
     if (!node.is_up) ++down;
     if (node.is_up && node.is_metadata_full && !node.voter_failure.empty()) ++full;
   }
-  if (report.state && voters > 1 && full > 0 && voters - down - full <= voters / 2)
-    verdict.add_reason({.advice = &kNoQuorumWithSpace},
-                       "too few voters can store metadata changes, so all writes and deletes fail");
+  // A full voter still confirms reads, so the cluster keeps its leader.
+  if (voters > 1 && full > 0 && voters - down - full <= voters / 2)
+    health.add_error(kNoQuorumWithSpace,
+                     "too few voters can store metadata changes, so all writes and deletes fail");
+  // The leader promotes nodes automatically, unless an operator has set the number of voters.
+  const bool may_be_joining = !report.unverified.empty();
+  if (voters < 3 && std::ranges::count_if(report.nodes, &NodeReport::is_up) >= 3 && !may_be_joining)
+    health.add_warning(kFewVoters,
+                       fmt::format("only {} of {} nodes {} for the metadata, and the cluster stops "
+                                   "without a quorum of voters",
+                                   voters, report.nodes.size(), voters == 1 ? "votes" : "vote"));
 }
 
 }  // namespace
 
-void check_replicas(const ClusterReport& report, Verdict& verdict) {
-  check_write_quorum(report, verdict);
+std::optional<std::string> shortage_of(const MetadataCopies& copies) {
+  if (copies.whole >= copies.wanted) return std::nullopt;
+  return fmt::format("{} of {} copies of the metadata {} in sync{}{}", copies.whole, copies.wanted,
+                     copies.whole == 1 ? "is" : "are", copies.problem.empty() ? "" : ": ",
+                     copies.problem);
+}
+
+void check_replicas(const ClusterReport& report, Health& health) {
+  check_quorum(report, health);
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
     if (!node.voter_failure.empty())
-      explain_uncounted_replica(report, node, verdict);
+      check_uncounted_replica(report, node, health);
     else if (node.replica.is_slow)
-      verdict.add_warning({.node = node.name, .advice = &kVoterSlow},
-                          fmt::format("voter {} is slow: it takes {} ms for a metadata change",
-                                      node.name, node.replica.delay.value_or(0s) / 1ms));
-    if (node.own) check_copy_speed(node.name, *node.own, verdict);
-  }
-}
-
-void check_metadata_integrity(const ClusterReport& report, Verdict& verdict) {
-  for (const NodeReport& node : report.nodes) {
-    if (node.integrity) check_integrity(node, *node.integrity, verdict);
+      health.add_warning(kVoterSlow,
+                         fmt::format("voter {} is slow: it takes {} ms for a metadata change",
+                                     node.name, node.replica.delay.value_or(0s) / 1ms),
+                         {node.name});
+    check_copies(report, node, health);
+    if (node.integrity) check_integrity(node, *node.integrity, health);
   }
 }
 

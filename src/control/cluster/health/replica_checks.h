@@ -1,13 +1,12 @@
 #pragma once
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 namespace predastore::cluster {
 
-// Reports metadata replicas and copies that have failed, are damaged or are slow. No I/O.
-void check_replicas(const ClusterReport& report, Verdict& verdict);
+// Reports a missing quorum, and replicas and copies that have failed, are damaged or are slow.
+void check_replicas(const ClusterReport& report, Health& health);
 
-// Reports what the metadata scrubs have found. Call it after judge_pools(), whose result it limits.
-void check_metadata_integrity(const ClusterReport& report, Verdict& verdict);
+std::optional<std::string> shortage_of(const MetadataCopies& copies);
 
 }  // namespace predastore::cluster

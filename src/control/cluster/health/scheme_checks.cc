@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "cluster/health/may_fail.h"
+#include "cluster/health/needs.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "model/rs_scheme.h"
@@ -15,6 +15,10 @@ constexpr const char* kMigrateStep =
     "migration.";
 constexpr Advice kAddParityAdvice{"no_redundancy", kMigrateStep, "rs migrate --all"};
 constexpr Advice kMoreParityAdvice{"weak_scheme", kMigrateStep, "rs migrate --all"};
+constexpr Advice kWeakSchemeAdvice{"weak_scheme", "Migrate the buckets that have one parity shard.",
+                                   "bucket show"};
+constexpr Advice kNoRedundancyAdvice{"no_redundancy",
+                                     "Add drives or nodes, or keep a backup of the data."};
 constexpr Advice kOtherPoolAdvice{
     "no_redundancy", "Move the data to a pool with redundancy, add drives, or keep a backup.",
     "pool ls"};
@@ -55,25 +59,24 @@ std::string other_pool_hint(const ClusterReport& part, const std::vector<Cluster
 
 }  // namespace
 
-void judge_schemes(const ClusterReport& part, const std::vector<ClusterReport>& parts,
-                   Verdict& verdict) {
+void check_schemes(const ClusterReport& part, const std::vector<ClusterReport>& parts,
+                   Health& health) {
   const std::optional<RsConfig> own = automatic_scheme(part);
   const std::optional<RsConfig> old = own ? superseded_scheme(part, *own) : std::nullopt;
   if (own && old) {
-    verdict.add_warning(
-        {.advice = old->parity_shards == 0 ? &kAddParityAdvice : &kMoreParityAdvice},
-        fmt::format("some objects{} use {}, although the pool allows {}", in_pool(part),
-                    to_text(*old), to_text(*own)));
+    health.add_warning(old->parity_shards == 0 ? kAddParityAdvice : kMoreParityAdvice,
+                       fmt::format("some objects{} use {}, although the pool allows {}",
+                                   in_pool(part), to_text(*old), to_text(*own)));
     if (old->parity_shards == 0) return;
   }
   if (part.rs.parity_shards == 0 || has_unprotected_chunks(part)) {
     const std::string hint = own && own->parity_shards == 0 ? other_pool_hint(part, parts) : "";
-    verdict.add_warning(
-        {.kind = ProblemKind::no_redundancy, .advice = hint.empty() ? nullptr : &kOtherPoolAdvice},
+    health.add_warning(
+        hint.empty() ? kNoRedundancyAdvice : kOtherPoolAdvice,
         fmt::format("nothing may fail{}: 1+0 has no redundancy{}", in_pool(part), hint));
   }
   if (auto advice = migration_advice(part); advice && !old)
-    verdict.add_warning({ProblemKind::weak_scheme}, *std::move(advice));
+    health.add_warning(kWeakSchemeAdvice, *std::move(advice));
 }
 
 }  // namespace predastore::cluster

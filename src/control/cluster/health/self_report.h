@@ -57,11 +57,14 @@ struct SelfReport {
   bool is_stopping = false;
   std::optional<SlowCopy> slow_copy{};
   std::optional<std::string> metadata_return_place{};  // see raft::CopiesStatus
+  // Drive ids in hexadecimal. Earlier releases report none.
+  std::vector<std::string> data_directory_drives{};
+  std::vector<std::string> metadata_copy_drives{};  // the passive copies that are in sync
 };
 BOOST_DESCRIBE_STRUCT(SelfReport, (),
                       (links, reached_connection_limit, metadata_problem, copies_problem,
                        members_file_problem, outdated_scheme, distrusted_clock_step_ms,
                        certificates, failed_tasks, metadata_drives_to_spare, is_stopping, slow_copy,
-                       metadata_return_place))
+                       metadata_return_place, data_directory_drives, metadata_copy_drives))
 
 }  // namespace predastore::cluster

@@ -85,30 +85,29 @@ bool are_paths_doubtful(const ClusterReport& report) {
          });
 }
 
-void explain_self_reports(const ClusterReport& report, Verdict& verdict) {
+void check_self_reports(const ClusterReport& report, Health& health) {
   for (const BrokenLink& link : report.broken_links)
-    verdict.add_reason(
-        {.node = link.from, .advice = &kLinkAdvice},
-        fmt::format("node {} cannot reach node {}: {}", link.from, link.to, link.problem));
+    health.add_error(
+        kLinkAdvice,
+        fmt::format("node {} cannot reach node {}: {}", link.from, link.to, link.problem),
+        {link.from});
   for (const NodeReport& node : report.nodes) {
-    const std::string subject = "the links and certificates of node " + node.name;
     if (node.self_report_problem)
-      verdict.add_reason({ProblemKind::unknown, node.name},
-                         unknown_text(subject, *node.self_report_problem));
-    if (node.own && node.own->reached_connection_limit != 0)
-      verdict.add_warning(
-          {.node = node.name, .advice = &kConnectionLimitAdvice},
-          fmt::format("node {} reached its S3 connection limit of {} in the last minute", node.name,
-                      node.own->reached_connection_limit));
-    if (node.is_self || !node.own) continue;
+      health.add_unknown("the links and certificates of node " + node.name,
+                         *node.self_report_problem, {node.name});
+    if (!node.own) continue;
     const SelfReport& own = *node.own;
-    if (own.copies_problem)
-      verdict.add_reason({ProblemKind::metadata_copies, node.name},
-                         fmt::format("node {}: {}", node.name, *own.copies_problem));
-    if (own.metadata_problem && report.state)
-      verdict.add_reason(
-          {.node = node.name, .advice = &kNoMetadataAdvice},
-          fmt::format("node {} cannot read the metadata: {}", node.name, *own.metadata_problem));
+    if (own.reached_connection_limit != 0)
+      health.add_warning(
+          kConnectionLimitAdvice,
+          fmt::format("node {} reached its S3 connection limit of {} in the last minute", node.name,
+                      own.reached_connection_limit),
+          {node.name});
+    if (own.metadata_problem && report.state && !node.is_self)
+      health.add_error(
+          kNoMetadataAdvice,
+          fmt::format("node {} cannot read the metadata: {}", node.name, *own.metadata_problem),
+          {node.name});
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 // What follows from the self-reports of the nodes. No I/O.
 namespace predastore::cluster {
@@ -16,6 +16,6 @@ bool is_behind_broken_link(const ClusterReport& report, const NodeReport& node);
 // A node that fails may be the only path between two others, or to the metadata.
 bool are_paths_doubtful(const ClusterReport& report);
 
-void explain_self_reports(const ClusterReport& report, Verdict& verdict);
+void check_self_reports(const ClusterReport& report, Health& health);
 
 }  // namespace predastore::cluster

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "cluster/health/may_fail.h"
+#include "cluster/health/needs.h"
 #include "cluster/testing/reports.h"
 
 namespace predastore::cluster {
@@ -35,55 +35,56 @@ class SelfReports : public ::testing::Test {
 };
 
 TEST_F(SelfReports, a_link_between_two_other_nodes_removes_the_tolerance) {
-  EXPECT_EQ(verdict().failures_left, 1U);
+  EXPECT_EQ(verdict().tolerances.node.count, 1);
   cut(2, 3);
-  EXPECT_THAT(verdict().reasons, ElementsAre("node n2 cannot reach node n3: silent"));
-  EXPECT_EQ(verdict().failures_left, 0U);
+  EXPECT_THAT(verdict().reasons(), ElementsAre("node n2 cannot reach node n3: silent"));
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
 }
 
 TEST_F(SelfReports, a_node_is_down_only_if_no_node_reaches_it) {
   cut(1, 3);
-  EXPECT_THAT(verdict().reasons, ElementsAre("node n1 cannot reach node n3: silent"));
+  EXPECT_THAT(verdict().reasons(), ElementsAre("node n1 cannot reach node n3: silent"));
   cut(2, 3);
-  EXPECT_THAT(verdict().reasons, ElementsAre("node n3 is down: silent"));
+  EXPECT_THAT(verdict().reasons(), ElementsAre("node n3 is down: silent"));
 }
 
 TEST_F(SelfReports, the_problems_of_other_nodes_degrade_the_cluster) {
   for (const auto field :
        {&SelfReport::metadata_problem, &SelfReport::copies_problem, &SelfReport::outdated_scheme}) {
     (*of(2)).*field = "detail";
-    EXPECT_THAT(verdict().reasons, ElementsAre(::testing::HasSubstr("detail")));
+    EXPECT_THAT(verdict().reasons(), ElementsAre(::testing::HasSubstr("detail")));
     ((*of(2)).*field).reset();
   }
   of(2)->links.pop_back();
-  EXPECT_EQ(verdict().failures_left, 0U);
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
 }
 
 TEST_F(SelfReports, a_missing_report_is_unknown) {
   of(2) = make_error(ErrorCode::TimedOut, "late");
-  EXPECT_EQ(verdict().causes.at(verdict().reasons.at(0)).kind, ProblemKind::unknown);
-  EXPECT_EQ(verdict().failures_left, 0U);
+  EXPECT_EQ(verdict().problems.at(0).severity, Severity::unknown);
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
 }
 
 TEST_F(SelfReports, a_node_at_its_connection_limit_causes_only_a_warning) {
   of(2)->reached_connection_limit = 1024;
   EXPECT_THAT(
-      verdict().warnings,
+      verdict().warnings(),
       ::testing::Contains("node n2 reached its S3 connection limit of 1024 in the last minute"));
-  EXPECT_TRUE(verdict().reasons.empty());
+  EXPECT_TRUE(verdict().reasons().empty());
 }
 
 TEST_F(SelfReports, a_stopping_node_is_no_redundancy) {
   of(2)->is_stopping = true;
-  EXPECT_THAT(verdict().reasons, ElementsAre(::testing::HasSubstr("node n2 is stopping")));
-  EXPECT_EQ(verdict().failures_left, 0U);
+  EXPECT_THAT(verdict().reasons(), ElementsAre(::testing::HasSubstr("node n2 is stopping")));
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
 }
 
 TEST_F(SelfReports, every_node_counts_the_metadata_copies_of_a_sole_voter) {
   report_.nodes[0].is_voter = report_.nodes[2].is_voter = false;
   of(2)->metadata_drives_to_spare = 1;
   add_self_reports(report_, responses_);
-  EXPECT_EQ(copied_drives_to_spare(report_), 1);
+  report_.nodes[2].is_up = false;
+  EXPECT_TRUE(layout_of(report_).nodes.at(NodeId{2}).vital_drives.empty());
 }
 
 TEST(MayStop, a_second_node_may_stop_only_if_writes_keep_their_quorum) {
@@ -98,7 +99,7 @@ TEST(MayStop, a_second_node_may_stop_only_if_writes_keep_their_quorum) {
   add_node();
   EXPECT_TRUE(may_stop(report, judge(report), NodeId{1}));
   report.nodes[4].is_up = false;
-  EXPECT_EQ(judge(report).failures_left, 1U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 1);
   EXPECT_FALSE(may_stop(report, judge(report), NodeId{1}));
   add_node();
   EXPECT_TRUE(may_stop(report, judge(report), NodeId{1}));

@@ -11,7 +11,6 @@
 #include "chunk/chunk_service.h"
 #include "cluster/growth/refit_obstacle.h"
 #include "cluster/growth/refit_plan.h"
-#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/node_rooms.h"
 #include "env/sync.h"
@@ -147,9 +146,8 @@ Task<void> SpaceSurvey::measure(ClusterReport* report) {
     if (!is_balancing || gain_bytes == 0) continue;
     const std::string delay = co_await fetch_refit_delay(&env_.clock, &meta_, &part, record);
     if (!delay.empty())
-      report->notes.push_back(fmt::format("{}{}, because {}. It would make space for about {} more",
-                                          kRefitPostponed, in_pool(part), delay,
-                                          size_text(gain_bytes)));
+      space.balancing_delay =
+          fmt::format("{}. It would make space for about {} more", delay, size_text(gain_bytes));
   }
 }
 

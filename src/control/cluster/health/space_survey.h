@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "env/environment.h"
 #include "model/degraded_writes.h"
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/text.h"
 #include "cluster/testing/reports.h"
 
 namespace predastore::cluster {
@@ -29,38 +30,38 @@ TEST(Status, all_up_and_nothing_waiting_is_healthy_and_survives_one_failure) {
   const Verdict verdict = judge(three_nodes());
   EXPECT_EQ(verdict.state, State::healthy);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_EQ(verdict.failures_left, 1U);
-  EXPECT_TRUE(verdict.reasons.empty());
+  EXPECT_EQ(verdict.tolerances.node.count, 1);
+  EXPECT_TRUE(verdict.reasons().empty());
 }
 
 TEST(Status, fewer_than_three_voters_of_three_nodes_are_a_warning) {
   ClusterReport report = three_nodes();
-  EXPECT_TRUE(judge(report).warnings.empty());
+  EXPECT_TRUE(judge(report).warnings().empty());
   report.nodes[0].is_voter = false;
   const Verdict verdict = judge(report);
-  ASSERT_EQ(verdict.warnings.size(), 1U);
-  EXPECT_THAT(verdict.warnings[0], HasSubstr("only 2 of 3 nodes vote"));
+  ASSERT_EQ(verdict.warnings().size(), 1U);
+  EXPECT_THAT(verdict.warnings()[0], HasSubstr("only 2 of 3 nodes vote"));
   report.nodes.pop_back();  // two nodes cannot do better
-  EXPECT_TRUE(judge(report).warnings.empty());
+  EXPECT_TRUE(judge(report).warnings().empty());
 }
 
 TEST(Status, a_wrong_clock_is_named_before_it_refuses_requests) {
   ClusterReport report = three_nodes();
   report.nodes[1].clock_ahead = 30s;
   EXPECT_EQ(judge(report).state, State::healthy);
-  EXPECT_THAT(judge(report).warnings, ElementsAre(HasSubstr("node n2 is 30 s ahead of")));
+  EXPECT_THAT(judge(report).warnings(), ElementsAre(HasSubstr("node n2 is 30 s ahead of")));
   report.nodes[1].clock_ahead = -3h;
   EXPECT_EQ(judge(report).state, State::degraded);
-  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("node n2 is 3 h behind")));
+  EXPECT_THAT(judge(report).reasons(), ElementsAre(HasSubstr("node n2 is 3 h behind")));
 }
 
 TEST(Status, a_safe_time_that_does_not_follow_the_clocks_is_a_warning) {
   ClusterReport report = three_nodes();
   report.lacks_time_agreement = true;
   EXPECT_EQ(judge(report).state, State::healthy);
-  EXPECT_THAT(judge(report).warnings, ElementsAre(HasSubstr("no majority of clocks")));
+  EXPECT_THAT(judge(report).warnings(), ElementsAre(HasSubstr("no majority of clocks")));
   report.distrusted_clock_step = -3h;
-  EXPECT_THAT(judge(report).warnings, ElementsAre(HasSubstr("the clock jumped back by 3 h")));
+  EXPECT_THAT(judge(report).warnings(), ElementsAre(HasSubstr("the clock jumped back by 3 h")));
 }
 
 TEST(Status, one_node_down_is_degraded_readable_and_survives_none) {
@@ -69,9 +70,8 @@ TEST(Status, one_node_down_is_degraded_readable_and_survives_none) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_EQ(verdict.failures_left, 0U);
-  EXPECT_EQ(verdict.nodes_up, 2U);
-  ASSERT_EQ(verdict.reasons.size(), 1U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
+  ASSERT_EQ(verdict.reasons().size(), 1U);
 }
 
 TEST(Status, all_up_with_repair_waiting_is_degraded_and_survives_none) {
@@ -81,14 +81,13 @@ TEST(Status, all_up_with_repair_waiting_is_degraded_and_survives_none) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_EQ(verdict.failures_left, 0U);
-  EXPECT_EQ(verdict.repair_pending, 1U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
 }
 
 TEST(Status, repair_that_was_not_looked_at_allows_no_failure) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 5;
-  EXPECT_EQ(judge(report).failures_left, 0U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 0);
 }
 
 TEST(Status, while_what_a_departed_node_held_is_looked_for_the_cluster_is_degraded) {
@@ -103,9 +102,9 @@ TEST(Status, while_what_a_departed_node_held_is_looked_for_the_cluster_is_degrad
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_EQ(verdict.failures_left, 0U);
-  ASSERT_EQ(verdict.reasons.size(), 1U);
-  EXPECT_NE(verdict.reasons[0].find("n4"), std::string::npos);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
+  ASSERT_EQ(verdict.reasons().size(), 1U);
+  EXPECT_NE(verdict.reasons()[0].find("n4"), std::string::npos);
 }
 
 TEST(Status, a_node_without_any_part_in_the_cluster_is_not_missed) {
@@ -119,10 +118,10 @@ TEST(Status, a_node_without_any_part_in_the_cluster_is_not_missed) {
   take_down(report, 3);
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::healthy);
-  EXPECT_EQ(verdict.failures_left, whole.failures_left);
-  EXPECT_TRUE(verdict.reasons.empty());
-  ASSERT_EQ(verdict.warnings.size(), 1U);
-  EXPECT_NE(verdict.warnings[0].find("n4"), std::string::npos);
+  EXPECT_EQ(verdict.tolerances.node.count, whole.tolerances.node.count);
+  EXPECT_TRUE(verdict.reasons().empty());
+  ASSERT_EQ(verdict.warnings().size(), 1U);
+  EXPECT_NE(verdict.warnings()[0].find("n4"), std::string::npos);
   report.nodes[3].may_hold_data = true;
   EXPECT_EQ(judge(report).state, State::degraded);
 }
@@ -135,7 +134,7 @@ TEST(Status, another_node_down_than_the_one_repair_waits_for_makes_data_unreadab
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::unavailable);
   EXPECT_FALSE(verdict.is_readable);
-  EXPECT_EQ(verdict.failures_left, 0U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
 }
 
 TEST(Status, the_same_node_down_as_the_one_repair_waits_for_keeps_data_readable) {
@@ -160,7 +159,7 @@ TEST(Status, a_drive_out_of_order_is_degraded) {
   report.nodes[1].is_drive_good = false;
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_EQ(verdict.failures_left, 0U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
 }
 
 TEST(Status, drives_are_named_with_what_is_wrong_with_them) {
@@ -171,8 +170,8 @@ TEST(Status, drives_are_named_with_what_is_wrong_with_them) {
   report.nodes[0].drives.push_back(drive);
   Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::healthy);
-  EXPECT_TRUE(verdict.reasons.empty());
-  EXPECT_THAT(verdict.warnings, ElementsAre(HasSubstr("drive /mnt/a of node n1 is near full")));
+  EXPECT_TRUE(verdict.reasons().empty());
+  EXPECT_THAT(verdict.warnings(), ElementsAre(HasSubstr("drive /mnt/a of node n1 is near full")));
   drive.place = "/mnt/b";
   drive.state = shard::DriveState::failed;
   drive.problem = "8 errors";
@@ -180,7 +179,7 @@ TEST(Status, drives_are_named_with_what_is_wrong_with_them) {
   report.nodes[1].is_drive_good = false;
   verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_THAT(verdict.reasons, ElementsAre("drive /mnt/b of node n2 has failed: 8 errors"));
+  EXPECT_THAT(verdict.reasons(), ElementsAre("drive /mnt/b of node n2 has failed: 8 errors"));
 }
 
 TEST(Status, a_voter_that_has_stopped_is_degraded_and_one_failure_less) {
@@ -188,16 +187,16 @@ TEST(Status, a_voter_that_has_stopped_is_degraded_and_one_failure_less) {
   report.nodes[1].voter_failure = "its disk failed";
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_EQ(verdict.failures_left, 0U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
 }
 
 TEST(Status, a_voter_without_space_does_not_count_towards_the_majority) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_metadata_full = true;
-  EXPECT_EQ(judge(report).failures_left, 0U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 0);
   report.nodes[2].voter_failure = "NoSpace";
   report.nodes[1].is_up = false;
-  EXPECT_THAT(judge(report).reasons, ::testing::Contains(HasSubstr("too few voters")));
+  EXPECT_THAT(judge(report).reasons(), ::testing::Contains(HasSubstr("too few voters")));
 }
 
 TEST(Status, without_room_for_new_data_it_is_degraded) {
@@ -209,7 +208,7 @@ TEST(Status, without_room_for_new_data_it_is_degraded) {
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
   EXPECT_TRUE(verdict.is_readable);
-  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("new objects are rejected: 2 of 3 nodes")));
+  EXPECT_THAT(verdict.reasons(), ElementsAre(HasSubstr("new objects are rejected: 2 of 3 nodes")));
   drive.state = shard::DriveState::near_full;
   report.nodes[0].drives.push_back(drive);  // a second one
   EXPECT_EQ(judge(report).state, State::healthy);
@@ -221,7 +220,7 @@ TEST(Status, a_narrower_scheme_that_still_has_space_is_named) {
   report.stored_schemes = {{2, 1}};
   report.write_quorum = 1;
   report.nodes[0].drives.emplace_back().state = shard::DriveState::full;
-  EXPECT_THAT(judge(report).reasons,
+  EXPECT_THAT(judge(report).reasons(),
               ElementsAre(HasSubstr("3 are required by the widest scheme in use; 1+1 still fits")));
 }
 
@@ -230,13 +229,13 @@ TEST(Status, a_second_process_with_a_nodes_identity_is_named) {
   report.clones[report.nodes[1].id] = "web3";
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::healthy);
-  EXPECT_THAT(verdict.warnings, ElementsAre(HasSubstr("identity of node n2 was rejected: web3")));
+  EXPECT_THAT(verdict.warnings(), ElementsAre(HasSubstr("identity of node n2 was rejected: web3")));
 }
 
 TEST(Status, with_more_parity_than_voters_can_lose_the_voters_decide) {
   ClusterReport report = three_nodes();
   report.rs = RsConfig{1, 2};
-  EXPECT_EQ(judge(report).failures_left, 1U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 1);
 }
 
 // Nodes with so many drives each, and chunks of RS(2,1) on them.
@@ -267,23 +266,24 @@ void fail_drive(NodeReport& node, std::size_t index) {
 }
 
 TEST(MayFail, says_what_the_cluster_survives_in_words) {
-  EXPECT_EQ(judge(three_nodes()).may_fail, "any 1 node");
+  EXPECT_EQ(judge(three_nodes()).may_fail.phrase, "any 1 node");
   const Verdict one = judge(small_cluster(1, 3));
   EXPECT_EQ(one.state, State::healthy);
-  EXPECT_EQ(one.failures_left, 0U);
-  EXPECT_EQ(one.drive_failures_left, 1U);
-  EXPECT_EQ(one.may_fail, "any 1 drive but the one with /srv/a, which has the metadata; no node");
-  EXPECT_EQ(judge(small_cluster(2, 2)).may_fail,
+  EXPECT_EQ(one.tolerances.node.count, 0);
+  EXPECT_EQ(one.tolerances.drive.count, 1);
+  EXPECT_EQ(one.may_fail.phrase,
+            "any 1 drive but the one with /srv/a, which has the metadata; no node");
+  EXPECT_EQ(judge(small_cluster(2, 2)).may_fail.phrase,
             "any 1 drive but those with the metadata of n1, n2; no node");
-  EXPECT_EQ(judge(small_cluster(1, 3)).drive_failures_left, 1U);
+  EXPECT_EQ(judge(small_cluster(1, 3)).tolerances.drive.count, 1);
 }
 
 TEST(Status, drives_on_one_file_system_are_named) {
   ClusterReport report = small_cluster(1, 3);
   for (std::size_t i = 0; i < 3; ++i) report.nodes[0].drives[i].status.file_system = 10 + i;
-  EXPECT_EQ(judge(report).warnings, judge(small_cluster(1, 3)).warnings);
+  EXPECT_EQ(judge(report).warnings(), judge(small_cluster(1, 3)).warnings());
   report.nodes[0].drives[2].status.file_system = 10;
-  EXPECT_THAT(judge(report).warnings,
+  EXPECT_THAT(judge(report).warnings(),
               ::testing::Contains(
                   "the drives a, c of node n1 share one file system and would fail together"));
 }
@@ -291,20 +291,20 @@ TEST(Status, drives_on_one_file_system_are_named) {
 TEST(MayFail, the_drive_with_the_metadata_is_as_any_other_when_there_are_copies) {
   ClusterReport report = small_cluster(1, 3);
   report.copies.wanted = 2;
-  EXPECT_THAT(judge(report).may_fail, HasSubstr("which has the metadata"));
+  EXPECT_THAT(judge(report).may_fail.phrase, HasSubstr("which has the metadata"));
   EXPECT_EQ(judge(report).state, State::degraded);
-  EXPECT_THAT(judge(report).reasons,
+  EXPECT_THAT(judge(report).reasons(),
               ::testing::Contains(HasSubstr("1 of 2 copies of the metadata is in")));
   report.copies.whole = 2;
-  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("too few drives have recorded")));
+  EXPECT_THAT(judge(report).reasons(), ElementsAre(HasSubstr("too few drives have recorded")));
   report.copies.drives_to_spare = 1;
-  EXPECT_EQ(judge(report).may_fail, "any 1 drive; no node");
-  EXPECT_THAT(judge(report).reasons,
+  EXPECT_EQ(judge(report).may_fail.phrase, "any 1 drive; no node");
+  EXPECT_THAT(judge(report).reasons(),
               ::testing::Not(::testing::Contains(HasSubstr("copies of the metadata"))));
   // One copy fewer than the data can lose drives.
   report.rs = {2, 2};
   report.state->shared_nodes.clear();
-  EXPECT_EQ(judge(report).drive_failures_left, 1U);
+  EXPECT_EQ(judge(report).tolerances.drive.count, 1);
 }
 
 TEST(MayFail, a_drive_that_is_out_of_order_is_not_its_whole_node) {
@@ -313,8 +313,8 @@ TEST(MayFail, a_drive_that_is_out_of_order_is_not_its_whole_node) {
     const Verdict verdict = judge(report);
     EXPECT_EQ(verdict.state, State::degraded);
     EXPECT_TRUE(verdict.is_readable);
-    EXPECT_EQ(verdict.drive_failures_left, 0U);
-    EXPECT_EQ(verdict.may_fail, "nothing more: drive b of node n1 has failed: 8 errors");
+    EXPECT_EQ(verdict.tolerances.drive.count, 0);
+    EXPECT_EQ(verdict.may_fail.phrase, "nothing more: drive b of node n1 has failed: 8 errors");
     fail_drive(report.nodes.back(), 0);
     EXPECT_FALSE(judge(report).is_readable);
   }
@@ -350,8 +350,8 @@ TEST(MayFail, a_chunk_waits_for_the_shard_of_a_drive_that_was_replaced) {
     report.state->repair_pending = 1;
     report.waiting.push_back({layout, {}});
     EXPECT_TRUE(judge(report).is_readable);
-    EXPECT_EQ(judge(report).drive_failures_left, 0U);
-    EXPECT_EQ(judge(report).may_fail, "nothing more: 1 chunk is waiting for repair");
+    EXPECT_EQ(judge(report).tolerances.drive.count, 0);
+    EXPECT_EQ(judge(report).may_fail.phrase, "nothing more: 1 chunk is waiting for repair");
   }
 }
 
@@ -366,32 +366,29 @@ TEST(MayFail, a_shard_whose_drive_nobody_named_is_not_called_lost) {
   report.waiting.push_back({layout, {}});
   fail_drive(report.nodes[0], 1);
   EXPECT_TRUE(judge(report).is_readable);
-  EXPECT_EQ(judge(report).drive_failures_left, 0U);
+  EXPECT_EQ(judge(report).tolerances.drive.count, 0);
   fail_drive(report.nodes[0], 0);
   EXPECT_FALSE(judge(report).is_readable);
-}
-
-TEST(MayFail, a_cluster_that_has_grown_says_what_its_nodes_wait_for) {
-  ClusterReport report = three_nodes();
-  report.state->layout_count = 4000;
-  report.state->shared_nodes = {{{2, 1}, 2, 812}};
-  const Verdict verdict = judge(report);
-  EXPECT_EQ(verdict.failures_left, 0U);
-  EXPECT_EQ(verdict.may_fail,
-            "any 1 drive; no node yet: 812 of 4000 chunks have 2 shards on one node");
-  report.state->shared_nodes.clear();
-  EXPECT_EQ(judge(report).may_fail, "any 1 node");
 }
 
 TEST(MayFail, a_drive_that_would_stop_a_node_with_several_shards_of_a_chunk_is_excluded) {
   ClusterReport report = three_nodes();
   report.nodes[0].drives = small_cluster(1, 3).nodes[0].drives;
-  EXPECT_EQ(judge(report).may_fail, "any 1 node");
+  EXPECT_EQ(judge(report).may_fail.phrase, "any 1 node");
   report.state->layout_count = 25;
   report.state->shared_nodes = {{{2, 1}, 2, 2}};
-  EXPECT_EQ(judge(report).may_fail,
+  EXPECT_EQ(judge(report).may_fail.phrase,
             "any 1 drive but those with the data directory of n1; no node yet: 2 of 25 chunks have "
             "2 shards on one node");
+}
+
+TEST(MayFail, the_drive_that_a_node_names_has_its_data_directory) {
+  ClusterReport report = small_cluster(1, 3);
+  report.nodes[0].own.emplace().data_directory_drives = {
+      to_hex(report.nodes[0].drives[2].id.span())};
+  const Verdict verdict = judge(report);
+  ASSERT_EQ(verdict.tolerances.drive.except.size(), 1U);
+  EXPECT_EQ(verdict.layout.drives.at(verdict.tolerances.drive.except.begin()->first).place, "c");
 }
 
 TEST(MayFail, standby_copies_protect_only_the_voter_of_two_nodes) {
@@ -399,16 +396,18 @@ TEST(MayFail, standby_copies_protect_only_the_voter_of_two_nodes) {
   report.nodes[1].is_voter = false;
   report.copies.wanted = report.copies.whole = 2;
   report.copies.drives_to_spare = 1;
-  EXPECT_EQ(judge(report).may_fail, "any 1 drive but those with the data directory of n2; no node");
+  EXPECT_EQ(judge(report).may_fail.phrase,
+            "any 1 drive but those with the data directory of n2; no node");
 }
 
 TEST(MayFail, data_directories_are_excluded_while_a_single_voter_may_promote_others) {
   ClusterReport report = three_nodes();
   report.nodes[0].is_self = true;
   report.nodes[1].is_voter = report.nodes[2].is_voter = false;
+  report.nodes[0].drives = small_cluster(1, 3).nodes[0].drives;
   report.copies.wanted = report.copies.whole = 2;
   report.copies.drives_to_spare = 1;
-  EXPECT_EQ(judge(report).may_fail,
+  EXPECT_EQ(judge(report).may_fail.phrase,
             "any 1 drive but those with a data directory, until three nodes vote; no node");
 }
 
@@ -417,8 +416,8 @@ TEST(MayFail, drives_of_one_node_take_the_shards_of_a_chunk) {
   report.write_quorum = 2;
   report.nodes[0].drives[0].state = shard::DriveState::full;
   const Verdict verdict = judge(report);
-  EXPECT_FALSE(verdict.is_writable);
-  EXPECT_THAT(verdict.reasons, ElementsAre(HasSubstr("rejected: 2 of 3 drives have free space")));
+  EXPECT_FALSE(is_writable(verdict));
+  EXPECT_THAT(verdict.reasons(), ElementsAre(HasSubstr("rejected: 2 of 3 drives have free space")));
 }
 
 TEST(MayFail, without_parity_nothing_may) {
@@ -427,7 +426,7 @@ TEST(MayFail, without_parity_nothing_may) {
   report.shards_on_one_node = 1;
   report.state->shared_nodes.clear();
   EXPECT_EQ(judge(report).state, State::healthy);
-  EXPECT_EQ(judge(report).may_fail, "nothing: 1+0 has no redundancy");
+  EXPECT_EQ(judge(report).may_fail.phrase, "nothing: 1+0 has no redundancy");
 }
 
 TEST(MayFail, names_no_scheme_without_a_quorum) {
@@ -435,9 +434,8 @@ TEST(MayFail, names_no_scheme_without_a_quorum) {
   report.rs = {1, 0};
   report.state.reset();
   const Verdict verdict = judge(report);
-  EXPECT_EQ(verdict.may_fail.find("1+0"), std::string::npos);
-  for (const auto& [text, cause] : verdict.causes)
-    EXPECT_NE(cause.kind, ProblemKind::no_redundancy) << text;
+  EXPECT_EQ(verdict.may_fail.phrase.find("1+0"), std::string::npos);
+  for (const Problem& problem : verdict.problems) EXPECT_NE(problem.code(), "no_redundancy");
 }
 
 TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
@@ -445,8 +443,8 @@ TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
   report.nodes[1].heal.reports_waiting = 2;
   const Verdict verdict = judge(report);
   EXPECT_EQ(verdict.state, State::degraded);
-  EXPECT_THAT(verdict.reasons, ElementsAre("2 damaged shards are being queued for repair"));
-  EXPECT_EQ(verdict.causes.at(verdict.reasons.at(0)).node, "") << "n2 may only have read them";
+  EXPECT_THAT(verdict.reasons(), ElementsAre("2 damaged shards are being queued for repair"));
+  EXPECT_EQ(verdict.problems.at(0).subject.node, "") << "n2 may only have read them";
 }
 
 TEST(Status, damaged_chunks_that_need_a_stopped_node_are_not_called_readable) {
@@ -471,7 +469,7 @@ ClusterReport five_nodes() {
 }
 
 TEST(MayFail, unknown_redundancy_is_degraded_and_allows_no_failure) {
-  ASSERT_EQ(judge(five_nodes()).failures_left, 2U);
+  ASSERT_EQ(judge(five_nodes()).tolerances.node.count, 2);
   std::vector<ClusterReport> reports(3, five_nodes());
   reports[0].unverified.emplace_back("failed to list the metadata voters");
   reports[1].state->repair_pending = 5000;
@@ -479,8 +477,8 @@ TEST(MayFail, unknown_redundancy_is_degraded_and_allows_no_failure) {
   for (const ClusterReport& report : reports) {
     const Verdict verdict = judge(report);
     EXPECT_EQ(verdict.state, State::degraded);
-    EXPECT_EQ(verdict.failures_left, 0U);
-    EXPECT_EQ(verdict.drive_failures_left, 0U);
+    EXPECT_EQ(verdict.tolerances.node.count, 0);
+    EXPECT_EQ(verdict.tolerances.drive.count, 0);
   }
 }
 
@@ -500,7 +498,7 @@ TEST(MayFail, no_combination_of_shard_states_is_overstated) {
       if (state == 3) take_down(report, role);
     }
     const Verdict verdict = judge(report);
-    EXPECT_EQ(verdict.failures_left, intact > 3 ? 1U : 0U) << states;
+    EXPECT_EQ(verdict.tolerances.node.count, intact > 3 ? 1 : 0) << states;
     EXPECT_TRUE(intact < 3 || verdict.is_readable) << states;
   }
 }
@@ -508,11 +506,11 @@ TEST(MayFail, no_combination_of_shard_states_is_overstated) {
 TEST(MayFail, the_weakest_stored_scheme_decides) {
   ClusterReport report = five_nodes();
   report.stored_schemes.insert({2, 1});
-  EXPECT_EQ(judge(report).failures_left, 1U);
+  EXPECT_EQ(judge(report).tolerances.node.count, 1);
   report.stored_schemes.insert({1, 0});
-  EXPECT_EQ(judge(report).may_fail, "nothing: some chunks use 1+0, which has no redundancy");
+  EXPECT_EQ(judge(report).may_fail.phrase, "nothing: some chunks use 1+0, which has no redundancy");
   report.state->garbage_pending = 1;
-  EXPECT_NE(judge(report).may_fail.find("until garbage collection"), std::string::npos);
+  EXPECT_NE(judge(report).may_fail.phrase.find("until garbage collection"), std::string::npos);
 }
 
 TEST(Status, a_long_repair_queue_does_not_count_a_failed_node_twice) {
@@ -532,38 +530,14 @@ TEST(Status, an_unrepairable_chunk_is_not_reported_as_readable) {
   EXPECT_FALSE(judge(report).is_readable);
 }
 
-TEST(Status, an_alert_degrades_the_state_but_not_the_redundancy) {
-  ClusterReport report = three_nodes();
-  report.alerts.emplace_back("a backup is overdue");
-  EXPECT_EQ(judge(report).state, State::degraded);
-  EXPECT_EQ(judge(report).may_fail, "any 1 node");
-}
-
 TEST(Status, lost_data_is_named_before_the_repair_queue) {
   ClusterReport report = three_nodes();
   report.state->repair_pending = 2;
   report.nodes[0].heal.progress.chunks_unrepairable = 1;
-  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("1 chunk is damaged beyond repair"),
-                                                 "2 chunks are waiting for repair"));
+  EXPECT_THAT(judge(report).reasons(), ElementsAre(HasSubstr("1 chunk is damaged beyond repair"),
+                                                   "2 chunks are waiting for repair"));
   report.state->repair_pending = 1;
-  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("heal lost")));
-}
-
-TEST(Status, lost_objects_are_kept_while_a_drive_may_have_their_shards) {
-  ClusterReport report = three_nodes();
-  report.state->repair_pending = report.nodes[0].heal.progress.chunks_unrepairable = 1;
-  const auto advises_keeping = [&report] {
-    const Verdict verdict = judge(report);
-    const Advice* advice = verdict.causes.at(verdict.reasons.back()).advice;
-    EXPECT_THAT(verdict.reasons.back(), HasSubstr("beyond repair"));
-    return advice != nullptr && std::string_view{advice->next_step}.starts_with("Keep");
-  };
-  EXPECT_FALSE(advises_keeping());
-  report.nodes[0].heal.progress.chunks_unconfirmed = 1;
-  EXPECT_TRUE(advises_keeping());
-  report.nodes[0].heal.progress.chunks_unconfirmed = 0;
-  report.nodes[1].drives.emplace_back().state = shard::DriveState::rebuilding;
-  EXPECT_TRUE(advises_keeping());
+  EXPECT_THAT(judge(report).reasons(), ElementsAre(HasSubstr("heal lost")));
 }
 
 TEST(MayFail, an_exception_never_covers_every_drive) {
@@ -571,10 +545,10 @@ TEST(MayFail, an_exception_never_covers_every_drive) {
   report.rs = RsConfig{1, 1};
   report.shards_on_one_node = 1;
   report.state->shared_nodes.clear();
-  EXPECT_EQ(judge(report).drive_failures_left, 0U);
-  EXPECT_THAT(judge(report).may_fail, HasSubstr("nothing: each node has one drive"));
+  EXPECT_EQ(judge(report).tolerances.drive.count, 0);
+  EXPECT_THAT(judge(report).may_fail.phrase, HasSubstr("nothing: each node has one drive"));
   report.nodes[1].is_voter = false;
-  EXPECT_THAT(judge(report).may_fail, HasSubstr("any 1 drive but the one with /srv/a"));
+  EXPECT_THAT(judge(report).may_fail.phrase, HasSubstr("any 1 drive but the one with /srv/a"));
 }
 
 }  // namespace

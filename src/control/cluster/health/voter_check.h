@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "meta/settings_service.h"
 #include "raft/replica.h"
 

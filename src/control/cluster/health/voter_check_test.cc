@@ -31,11 +31,7 @@ class VoterHealth : public ::testing::Test {
     note_replica({decode_group_status(as_bytes(bytes)).value()}, own_, report_.nodes[1]);
     return judge(report_);
   }
-  std::string first_advice() {
-    const Verdict now = verdict();
-    const Advice* const advice = now.causes.at(now.reasons.at(0)).advice;
-    return advice == nullptr ? "" : advice->next_step;
-  }
+  std::string first_advice() { return verdict().problems.at(0).advice->next_step; }
 
   ClusterReport report_ = three_nodes();
   VoterFacts facts_;
@@ -45,27 +41,27 @@ class VoterHealth : public ::testing::Test {
 TEST_F(VoterHealth, a_slow_voter_is_a_warning_and_a_lagging_one_does_not_count) {
   member().is_slow = true;
   member().delay = 280ms;
-  EXPECT_EQ(verdict().failures_left, 1U);
-  EXPECT_THAT(verdict().warnings, ElementsAre(HasSubstr("voter n2 is slow: it takes 280 ms")));
+  EXPECT_EQ(verdict().tolerances.node.count, 1);
+  EXPECT_THAT(verdict().warnings(), ElementsAre(HasSubstr("voter n2 is slow: it takes 280 ms")));
   member().delay = 12s;
   EXPECT_EQ(verdict().state, State::degraded);
-  EXPECT_EQ(verdict().failures_left, 0U);
-  EXPECT_THAT(verdict().reasons, ElementsAre(HasSubstr("lags by 12.0 s")));
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
+  EXPECT_THAT(verdict().reasons(), ElementsAre(HasSubstr("lags by 12.0 s")));
 }
 
 TEST_F(VoterHealth, equally_slow_voters_count) {
   for (raft::MemberStatus& each : facts_.group.members) each.delay = 1s;
   EXPECT_EQ(verdict().state, State::healthy);
-  EXPECT_EQ(verdict().failures_left, 1U);
+  EXPECT_EQ(verdict().tolerances.node.count, 1);
 }
 
 TEST_F(VoterHealth, damage_counts_whether_the_leader_or_the_node_reports_it) {
   member().is_state_damaged = true;
-  EXPECT_EQ(verdict().failures_left, 0U);
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
   member().is_state_damaged = false;
   own_.state_damage = "/data/meta/state/000012.sst";
-  EXPECT_EQ(verdict().failures_left, 0U);
-  EXPECT_THAT(verdict().reasons, ElementsAre(HasSubstr(own_.state_damage)));
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
+  EXPECT_THAT(verdict().reasons(), ElementsAre(HasSubstr(own_.state_damage)));
 }
 
 TEST_F(VoterHealth, the_advice_is_to_wait_only_if_the_voter_can_catch_up) {
@@ -98,23 +94,23 @@ TEST_F(VoterHealth, votes_are_pending_only_if_three_nodes_can_get_one) {
 TEST_F(VoterHealth, a_slow_copy_is_a_warning_that_names_its_drive) {
   report_.nodes[1].own.emplace().slow_copy = SlowCopy{"/mnt/hdd", 9};
   EXPECT_EQ(verdict().state, State::healthy);
-  EXPECT_THAT(verdict().warnings, ElementsAre(HasSubstr("/mnt/hdd of node n2 is slow")));
+  EXPECT_THAT(verdict().warnings(), ElementsAre(HasSubstr("/mnt/hdd of node n2 is slow")));
 }
 
 TEST_F(VoterHealth, a_warning_about_the_disk_outlasts_the_repair) {
   report_.nodes[1].integrity.emplace().fault.emplace().directory = "/data/meta";
-  EXPECT_EQ(verdict().failures_left, 1U);
-  EXPECT_THAT(verdict().warnings, ElementsAre(HasSubstr("on the disk of /data/meta")));
+  EXPECT_EQ(verdict().tolerances.node.count, 1);
+  EXPECT_THAT(verdict().warnings(), ElementsAre(HasSubstr("on the disk of /data/meta")));
 }
 
 TEST_F(VoterHealth, nothing_may_fail_while_voters_differ_or_the_only_state_is_damaged) {
   report_.nodes[0].integrity.emplace().difference = "n1, n2 and n3";
   EXPECT_EQ(verdict().state, State::degraded);
-  EXPECT_EQ(verdict().failures_left, 0U);
-  EXPECT_EQ(verdict().drive_failures_left, 0U);
+  EXPECT_EQ(verdict().tolerances.node.count, 0);
+  EXPECT_EQ(verdict().tolerances.drive.count, 0);
   report_.nodes[0].integrity.emplace().damage.emplace().is_tolerated = true;
   EXPECT_FALSE(verdict().is_readable);
-  EXPECT_EQ(verdict().drive_failures_left, 0U);
+  EXPECT_EQ(verdict().tolerances.drive.count, 0);
   EXPECT_THAT(first_advice(), HasSubstr("stop the node"));
 }
 

@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/health/may_fail.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "model/rs_scheme.h"
@@ -24,38 +23,30 @@ constexpr Advice kLenientZonesAdvice{
     "before you stop a zone. To reject uploads while a zone is full, enable strict zones.",
     "cluster set --strict-zones on"};
 
-struct ZoneVoters {
-  std::size_t all = 0;
-  std::size_t working = 0;
-};
+constexpr Advice kZonePlacementAdvice{
+    "zone_placement",
+    "Repair moves the shards when each zone has a running node with free space. Wait for this "
+    "before you stop a zone.",
+    "heal status"};
+constexpr Advice kZoneLayoutAdvice{
+    "zone_layout",
+    "Spread the nodes and the voters over at least three zones, or choose a scheme with more "
+    "parity.",
+    "ring show"};
 
-// Keyed by display name. A node without a zone is a separate failure domain.
-std::map<std::string, ZoneVoters> voters_by_zone(const ClusterReport& report) {
-  const std::vector<RingSlot>& slots = report.state->ring.slots;
-  std::map<std::string, ZoneVoters> zones;
+// The first zone without which the other voters have no majority.
+std::optional<std::string> voter_obstacle(const ClusterReport& report) {
+  std::map<std::string, std::size_t> zones;
+  std::size_t all = 0;
   for (const NodeReport& node : report.nodes) {
     if (!node.is_voter) continue;
-    const auto slot = std::ranges::find(slots, node.id, &RingSlot::node);
-    const std::string& zone = slot != slots.end() ? slot->zone : node.zone;
-    ZoneVoters& voters = zones[zone.empty() ? "node " + node.name : "zone " + zone];
-    ++voters.all;
-    if (node.is_up && node.voter_failure.empty() && !node.is_metadata_full) ++voters.working;
-  }
-  return zones;
-}
-
-// The first zone without which the others have no majority, counting `member` of each.
-std::optional<std::string> needed_zone(const std::map<std::string, ZoneVoters>& zones,
-                                       std::size_t ZoneVoters::* member) {
-  std::size_t all = 0;
-  std::size_t counted = 0;
-  for (const auto& [name, voters] : zones) {
-    all += voters.all;
-    counted += voters.*member;
+    const std::string zone = zone_of(report, node);
+    ++zones[zone.empty() ? "node " + node.name : "zone " + zone];
+    ++all;
   }
   for (const auto& [name, voters] : zones) {
-    if (counted - voters.*member <= all / 2)
-      return fmt::format("{} has {} of {} metadata voters", name, voters.all, all);
+    if (all - voters <= all / 2)
+      return fmt::format("{} has {} of {} metadata voters", name, voters, all);
   }
   return std::nullopt;
 }
@@ -87,7 +78,7 @@ int least_parity(const ClusterReport& report) {
   return parity;
 }
 
-void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
+void check_failed_zones(const ClusterReport& report, Health& health) {
   const std::optional<std::string> reason = placement_obstacle(report);
   if (!reason) return;
   std::map<std::string, std::set<NodeId>> failed;
@@ -101,17 +92,13 @@ void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
   }
   for (const auto& [zone, nodes] : failed) {
     if (nodes.size() < 2) continue;
-    if (std::ssize(nodes) > least_parity(report)) verdict.is_readable = false;
-    verdict.add_reason({ProblemKind::zone_placement},
-                       fmt::format("{} nodes of zone {} have failed, and some data may be "
-                                   "unreadable: {}",
-                                   nodes.size(), zone, *reason));
+    if (std::ssize(nodes) > least_parity(report))
+      health.needs.push_back({NeedKind::intact_data, -1});
+    health.add_error(kZonePlacementAdvice,
+                     fmt::format("{} nodes of zone {} have failed, and some data may be "
+                                 "unreadable: {}",
+                                 nodes.size(), zone, *reason));
   }
-}
-
-// Every chunk still has all the parity of its scheme.
-bool has_all_shards(const ClusterReport& report) {
-  return report.state->repair_pending == 0 && data_tolerance(report).shards >= least_parity(report);
 }
 
 }  // namespace
@@ -120,9 +107,6 @@ bool has_full_zone(const ClusterReport& report) {
   if (!report.state || !report.state->has_strict_zones) return false;
   const auto ring = ring::Ring::make(report.state->ring);
   if (!ring || !ring->has_shared_zones()) return false;
-  const auto has_room = [](const shard::DriveInfo& drive) {
-    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
-  };
   std::vector<ring::Candidate> working;
   std::size_t with_room = 0;
   for (ring::Candidate candidate : ring->drives()) {
@@ -140,51 +124,43 @@ bool has_full_zone(const ClusterReport& report) {
   return is_blocked(report.rs) || std::ranges::any_of(report.stored_schemes, is_blocked);
 }
 
-void judge_zones(const ClusterReport& report, Verdict& verdict) {
-  if (!report.state) return;
+bool has_zones(const ClusterReport& part) {
+  return part.state && std::ranges::any_of(part.state->ring.slots,
+                                           [](const RingSlot& slot) { return !slot.zone.empty(); });
+}
+
+std::string zone_of(const ClusterReport& report, const NodeReport& node) {
+  if (!report.state) return {};
+  const std::vector<RingSlot>& slots = report.state->ring.slots;
+  const auto slot = std::ranges::find(slots, node.id, &RingSlot::node);
+  return slot != slots.end() ? slot->zone : node.zone;
+}
+
+void check_zones(const ClusterReport& report, Health& health) {
+  if (!report.state || !has_zones(report)) return;
   const meta::ClusterState& state = *report.state;
-  const auto is_named = [](const RingSlot& slot) { return !slot.zone.empty(); };
-  if (std::ranges::none_of(state.ring.slots, is_named)) return;
   const auto ring = ring::Ring::make(state.ring);
   if (!ring) return;
-  verdict.zone_failures_left = 0;
-  if (ring->has_shared_zones()) explain_failed_zones(report, verdict);
-  const auto warn = [&verdict](ProblemKind kind, const std::string& reason) {
-    verdict.add_warning({kind}, "the cluster may not survive the loss of a zone: " + reason);
+  if (ring->has_shared_zones()) check_failed_zones(report, health);
+  const auto object = [&health](const Advice& advice, bool is_warning, const std::string& reason) {
+    health.add(advice, is_warning, "the cluster may not survive the loss of a zone: " + reason);
+    health.needs.push_back({.kind = NeedKind::placement, .smallest = Domain::zone});
   };
-  const std::map<std::string, ZoneVoters> voters = voters_by_zone(report);
   std::optional<std::string> obstacle = scheme_obstacle(report, *ring);
-  if (!obstacle) obstacle = needed_zone(voters, &ZoneVoters::all);
-  if (obstacle) return warn(ProblemKind::zone_layout, *obstacle);
+  if (!obstacle) obstacle = voter_obstacle(report);
+  if (obstacle) return object(kZoneLayoutAdvice, true, *obstacle);
   std::set<std::string> names;
-  const bool is_any_shared = std::ranges::any_of(state.ring.slots, [&](const RingSlot& slot) {
-    return is_named(slot) && !names.insert(slot.zone).second;
-  });
-  if (!is_any_shared) {
-    // Voters outside this pool may still share a zone.
-    const bool do_voters_share =
-        std::ranges::any_of(voters, [](const auto& zone) { return zone.second.all > 1; });
-    if (!do_voters_share)
-      verdict.zone_failures_left = verdict.failures_left;
-    else if (!needed_zone(voters, &ZoneVoters::working))
-      verdict.zone_failures_left = std::min(verdict.failures_left, 1U);
-    return;
-  }
+  const auto is_shared = [&names](const RingSlot& slot) {
+    return !slot.zone.empty() && !names.insert(slot.zone).second;
+  };
+  if (std::ranges::none_of(state.ring.slots, is_shared)) return;
   // Apply does not check the zones of a ring by drive.
-  if (ring->is_by_drive()) return warn(ProblemKind::zone_layout, "the ring places shards by drive");
-  if (const auto reason = placement_obstacle(report)) {
-    if (state.misplaced_count == 0) return warn(ProblemKind::zone_placement, *reason);
-    const std::string text = "the cluster may not survive the loss of a zone: " + *reason;
-    if (state.has_strict_zones)
-      verdict.add_reason({ProblemKind::zone_placement}, text);
-    else
-      verdict.add_reason({.advice = &kLenientZonesAdvice}, text);
-    return;
-  }
-  // The reasons for anything else are reported already.
-  if (verdict.failures_left > 0 && has_all_shards(report) &&
-      !needed_zone(voters, &ZoneVoters::working))
-    verdict.zone_failures_left = 1;
+  if (ring->is_by_drive())
+    return object(kZoneLayoutAdvice, true, "the ring places shards by drive");
+  const bool is_lenient = state.misplaced_count > 0 && !state.has_strict_zones;
+  if (const auto reason = placement_obstacle(report))
+    object(is_lenient ? kLenientZonesAdvice : kZonePlacementAdvice, state.misplaced_count == 0,
+           *reason);
 }
 
 }  // namespace predastore::cluster

@@ -1,12 +1,15 @@
 #pragma once
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 
 namespace predastore::cluster {
 
-// If the ring names zones: sets how many of them may fail, and reports if the topology or the
-// placement allows none. Requires `verdict.failures_left`.
-void judge_zones(const ClusterReport& report, Verdict& verdict);
+// Whether the ring of one of pool_reports() names a zone.
+bool has_zones(const ClusterReport& part);
+std::string zone_of(const ClusterReport& report, const NodeReport& node);  // empty: none
+
+// Reports if the topology or the placement does not allow a zone to fail.
+void check_zones(const ClusterReport& report, Health& health);
 
 // Whether writes are rejected because only nodes beyond the zone limit have space.
 bool has_full_zone(const ClusterReport& report);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -19,9 +20,19 @@ inline ClusterReport three_nodes() {
     report.nodes.push_back(node);
   }
   report.self = report.leader.emplace(NodeId{1});
+  report.nodes[0].heal.progress.is_leading = true;
   report.term = 4;
   report.state.emplace().feature_level = kBuildFeatureLevel;
   return report;
+}
+
+inline bool is_writable(const Verdict& verdict) {
+  return std::ranges::count(verdict.problems, "no_space", &Problem::code) == 0;
+}
+
+inline const Problem& problem_with(const Verdict& verdict, std::string_view code) {
+  const auto found = std::ranges::find(verdict.problems, code, &Problem::code);
+  return verdict.problems.at(static_cast<std::size_t>(found - verdict.problems.begin()));
 }
 
 // Gives the first nodes one empty drive each, and puts them into the ring of `pool`.

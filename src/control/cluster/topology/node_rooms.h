@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "ring/capacity.h"
 
 // The inputs of ring/capacity.h and ring/fit.h, from what nodes report. Drives that are leaving do

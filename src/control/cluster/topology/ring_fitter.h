@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "cluster/health/peers.h"
-#include "cluster/health/verdict.h"
+#include "cluster/health/report.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
 

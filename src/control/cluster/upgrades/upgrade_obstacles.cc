@@ -61,7 +61,7 @@ UpgradeObstacles find_obstacles(const meta::ClusterState& state, const meta::Upg
   return obstacles;
 }
 
-UpgradeProblem describe(const UpgradeObstacles& obstacles, FeatureLevel level) {
+Health describe(const UpgradeObstacles& obstacles, FeatureLevel level) {
   std::vector<std::string> awaited;
   if (!obstacles.outdated.empty())
     awaited.push_back(
@@ -71,19 +71,21 @@ UpgradeProblem describe(const UpgradeObstacles& obstacles, FeatureLevel level) {
   if (obstacles.is_held) awaited.emplace_back("the end of `--upgrade hold`");
   if (awaited.empty()) awaited.emplace_back("the leader");
 
-  UpgradeProblem problem;
-  problem.text =
-      fmt::format("this release serves no clients at feature level {}. The upgrade waits for {}",
-                  static_cast<std::uint32_t>(level), fmt::join(awaited, ", and for "));
+  const Advice* advice = obstacles.is_held ? &kHeldAdvice : &kRisingAdvice;
+  Subject subject;
   if (!obstacles.outdated.empty()) {
-    problem.cause.advice = obstacles.is_held ? &kOutdatedAndHeldAdvice : &kOutdatedAdvice;
+    advice = obstacles.is_held ? &kOutdatedAndHeldAdvice : &kOutdatedAdvice;
   } else if (!obstacles.absent.empty()) {
-    problem.cause.advice = &kAbsentAdvice;
-    problem.cause.node = fmt::to_string(fmt::join(obstacles.absent, ","));
-  } else {
-    problem.cause.advice = obstacles.is_held ? &kHeldAdvice : &kRisingAdvice;
+    advice = &kAbsentAdvice;
+    subject.node = fmt::to_string(fmt::join(obstacles.absent, ","));
   }
-  return problem;
+  Health health;
+  health.add_error(
+      *advice,
+      fmt::format("this release serves no clients at feature level {}. The upgrade waits for {}",
+                  static_cast<std::uint32_t>(level), fmt::join(awaited, ", and for ")),
+      subject);
+  return health;
 }
 
 }  // namespace predastore::cluster

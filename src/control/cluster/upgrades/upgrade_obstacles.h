@@ -24,11 +24,7 @@ struct UpgradeObstacles {
 UpgradeObstacles find_obstacles(const meta::ClusterState& state, const meta::UpgradeRecord& record,
                                 const NodeStatuses& statuses, const Registry& registry);
 
-struct UpgradeProblem {
-  ProblemCause cause;
-  std::string text;
-};
 // Names all obstacles, and advises on the one to remove first.
-UpgradeProblem describe(const UpgradeObstacles& obstacles, FeatureLevel level);
+Health describe(const UpgradeObstacles& obstacles, FeatureLevel level);
 
 }  // namespace predastore::cluster

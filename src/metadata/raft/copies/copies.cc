@@ -329,6 +329,13 @@ CopiesStatus Copies::status() const {
   const bool is_displaced = std::ranges::any_of(plan_.drives, [this](const PlannedDrive& drive) {
     return !drive.is_preferred && options_.data_dir.starts_with(drive.place + "/metadata/");
   });
+  for (const PlannedDrive& drive : plan_.drives) {
+    const auto is_here = [&drive](const auto& copy) {
+      return copy->counts() && copy->drive->place() == drive.place;
+    };
+    if (drive.holds_active_copy) status.active_drives.push_back(drive.id);
+    if (std::ranges::any_of(others_, is_here)) status.passive_drives.push_back(drive.id);
+  }
   for (const auto& copy : others_) {
     if (is_displaced && copy->counts() && can_hold_copy(*copy->drive) &&
         planned(*copy->drive)->is_preferred)

@@ -70,6 +70,8 @@ struct CopiesStatus {
   Duration delay{};                 // that the passive copies add to an append
   std::string slow_place{};         // the drive of a copy that is much slower than the active one
   std::string return_place{};       // a preferred drive whose copy the next start makes active
+  std::vector<DriveId> active_drives{};   // that fail together with the active copy
+  std::vector<DriveId> passive_drives{};  // with a copy that is in sync
 };
 
 // Copies of a replica's log, vote and state on other drives of its node, for a group that cannot do

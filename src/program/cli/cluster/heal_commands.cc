@@ -34,12 +34,6 @@ std::string chunk_name(const api::DamagedChunk& chunk) {
   return fmt::format("chunk {} of part {}", chunk.chunk_in_part, chunk.part);
 }
 
-void print_replaced_drives_advice() {
-  fmt::print(
-      "before you delete objects, add each replaced drive that still exists with `predastore drive "
-      "add PATH`. It may have the data\n");
-}
-
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
   fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
@@ -57,10 +51,6 @@ void print_damaged(const api::Heal& heal) {
                                           [](const auto& each) { return each.key.has_value(); }),
                     heal.chunks_unrepairable))
     fmt::print("to list all affected objects by name, run `predastore heal lost`\n");
-  print_replaced_drives_advice();
-  if (std::ranges::any_of(heal.damaged,
-                          [](const auto& each) { return each.version_id && !is_retained(each); }))
-    fmt::print("to delete a damaged version, specify its id; a delete marker does not remove it\n");
   if (std::ranges::any_of(heal.damaged, is_retained))
     fmt::print(
         "a retained version stays until it expires or is purged; see "
@@ -68,8 +58,7 @@ void print_damaged(const api::Heal& heal) {
   if (heal.chunks_acknowledged > 0)
     fmt::print("the loss of {} is acknowledged; later losses are listed first\n",
                counted(heal.chunks_acknowledged, "chunk"));
-  if (heal.chunks_left > 0)
-    fmt::print("if a lost version cannot be deleted, run `predastore heal acknowledge`\n");
+  if (heal.next_step) fmt::print("next: {}\n", *heal.next_step);
 }
 
 void print_scans(const std::vector<api::ShardScan>& scans) {
@@ -118,14 +107,11 @@ void print_lost(const api::LostObjects& lost) {
     fmt::print(
         "a node or drive is offline or being removed, so this list is not final. Delete nothing, "
         "and run `predastore status`\n");
-  if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
-    fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
-  if (std::ranges::count(lost.objects, "lost", &api::LostObject::state) > 0)
-    print_replaced_drives_advice();
   if (std::ranges::any_of(lost.objects,
                           [](const auto& each) { return each.upload_id && each.state == "lost"; }))
     fmt::print("a lost upload completes only if its client sends the damaged parts again\n");
   print_scans(lost.scans);
+  if (lost.next_step) fmt::print("next: {}\n", *lost.next_step);
 }
 
 // After a failure, prints the pages so far and the cursor that continues the list.
@@ -145,6 +131,7 @@ int list_lost(const ClusterChoice& cluster, const std::string& cursor) {
     all.objects.insert(all.objects.end(), page.objects.begin(), page.objects.end());
     all.versions_scanned += page.versions_scanned;
     if (!page.scans.empty()) all.scans = page.scans;
+    if (page.next_step) all.next_step = page.next_step;
     all.storage_offline = all.storage_offline || page.storage_offline;
     all.cursor = page.cursor;
     request.cursor = page.cursor.value_or("");

@@ -6,16 +6,15 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdio>
-#include <set>
+#include <map>
 #include <thread>
 
 #include "cli/bench/options.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/cluster/status_screen.h"
 #include "cli/cluster/status_view.h"
 #include "cli/counted.h"
-#include "cli/drives/drive_state.h"
-#include "cli/table.h"
 #include "cli/targets/target_output.h"
 #include "cli/terminal.h"
 #include "env/host.h"
@@ -36,92 +35,28 @@ std::string upper(std::string text) {
   return text;
 }
 
-void add_node_row(Table& table, const api::NodeStatus& node) {
-  const bool is_up = node.state == "up";
-  const char* absence = node.running == true ? "NO LINK" : node.unused == true ? "unused" : "DOWN";
-  const std::string state = !is_up           ? absence
-                            : !node.drive_ok ? "DRIVE"
-                            : node.leader    ? "up, leader"
-                                             : "up";
-  std::string used = "-";
-  if (is_up) {
-    used = size_text(node.used_bytes) + " of " + size_text(node.capacity_bytes);
-  }
-  table.add(node.name, node.cluster_address, node.s3_address, state, used);
-}
-
-// A node with one good drive needs no lines about it.
-void add_drive_rows(Table& table, const api::NodeStatus& node,
-                    const std::vector<api::Problem>& problems) {
-  for (const api::DriveStatus& drive : node.drives) {
-    const std::string state = drive_state_text(drive, node.name, problems);
-    const bool is_new = !drive.reconciled;
-    if (node.drives.size() == 1 && state == "ok" && !is_new && !drive.pool) continue;
-    std::string shown = is_new && state == "ok" ? "new" : state;
-    if (state == "rebuilding") shown += fmt::format(" {} %", drive.rebuilt_per_cent.value_or(0));
-    if (drive.given_up) shown = "lost";
-    table.add("", drive.place, drive.pool ? "pool " + *drive.pool : "", shown,
-              size_text(drive.used_bytes) + " of " + size_text(drive.capacity_bytes));
-  }
-}
-
 // Nothing, as long as there is no level to rise to.
 std::string upgrade_line(const api::Status& all) {
   if (!all.upgrade) return {};
   const api::Upgrade& upgrade = *all.upgrade;
   const std::uint32_t level = all.feature_level.value_or(0);
   if (!upgrade.waits_for.empty())
-    return fmt::format("upgrade  feature level {}{}; the next level requires an upgrade of {}\n",
-                       level, upgrade.held ? ", held" : "", fmt::join(upgrade.waits_for, ", "));
+    return fmt::format(
+        "upgrade  feature level {}{}; the next level requires an upgrade of {}{}\n", level,
+        upgrade.held ? ", held" : "", fmt::join(upgrade.waits_for, ", "),
+        upgrade.requested ? ", and then rises at once because of `--upgrade now`" : "");
   const std::uint32_t next = upgrade.next_level.value_or(0);
+  if (upgrade.requested)
+    return fmt::format(
+        "upgrade  feature level {}; `--upgrade now` is pending, so it rises as soon as all nodes "
+        "support a higher one\n",
+        level);
   if (next == 0) return {};
   if (upgrade.held)
     return fmt::format("upgrade  feature level {}, held; all nodes support {}\n", level, next);
   const std::int64_t minutes = (upgrade.seconds_left.value_or(0) + 59) / 60;
   return fmt::format("upgrade  feature level {}, {} in {} h {} min; no downgrade after that\n",
                      level, next, minutes / 60, minutes % 60);
-}
-
-// A reason or warning with its advice, unless `advised` shows that the advice has been printed.
-std::string problem_lines(const api::Status& all, std::string_view label, const std::string& text,
-                          std::set<std::string>& advised) {
-  const auto problem = std::ranges::find(all.problems, text, &api::Problem::text);
-  std::string advice;
-  std::string code;
-  if (problem != all.problems.end() && problem->code != "other") {
-    if (problem->severity == "unknown") label = "unknown";
-    advice = fmt::format("  next   {}\n", problem->next_step);
-    if (problem->command) advice += fmt::format("         {}\n", *problem->command);
-    code = fmt::format("  code   {}{}\n", problem->code,
-                       problem->resource.empty() ? "" : " " + problem->resource);
-  }
-  return fmt::format("{:<9}{}\n{}{}", label, text, advised.insert(advice).second ? advice : "",
-                     code);
-}
-
-std::string check_lines(const api::Status& all) {
-  std::string out;
-  std::set<std::string> advised;
-  for (const std::string& text : all.reasons) out += problem_lines(all, "reason", text, advised);
-  for (const std::string& text : all.warnings) out += problem_lines(all, "warning", text, advised);
-  for (const api::Problem& problem : all.muted)
-    out += fmt::format("muted    {} {} until {} UTC: {}\n", problem.code, problem.resource,
-                       time_text(problem.muted_until_ms.value_or(0)), problem.text);
-  if (all.state == "degraded" && all.reasons.empty() && !all.muted.empty())
-    out += "  note   A mute does not restore redundancy, so the cluster stays degraded.\n";
-  for (const api::FailingTask& task : all.failing_tasks)
-    out += fmt::format("task     \"{}\" failed its last run on node {}: {}\n", task.name, task.node,
-                       task.error);
-  return out;
-}
-
-// An operator mutes the warning of a write-off after deleting the affected objects.
-const char* readability_text(const api::Status& all) {
-  if (!all.readable) return "NOT all data readable";
-  for (const api::Problem& problem : all.problems) {
-    if (problem.code == "key_written_off") return "data readable EXCEPT under written-off keys";
-  }
-  return "all data readable";
 }
 
 std::string packet_loss_hint(const api::Status& all) {
@@ -181,14 +116,28 @@ std::string standby_lines(const api::Status& all) {
   return out;
 }
 
-std::string drain_line(const api::Status& all) {
-  std::vector<std::string> names;
+std::string membership_lines(const api::Status& all) {
+  std::map<std::string, std::vector<std::string>> names;
   for (const api::NodeStatus& node : all.nodes) {
-    if (node.membership == "draining") names.push_back(node.name);
+    if (node.unused != true) names[node.membership.value_or("")].push_back(node.name);
   }
-  if (names.empty()) return {};
-  return fmt::format("drain    no new data goes to {}; see `predastore job ls`\n",
-                     fmt::join(names, ", "));
+  std::string out;
+  if (names.contains("draining"))
+    out = fmt::format("drain    no new data goes to {}; see `predastore job ls`\n",
+                      fmt::join(names["draining"], ", "));
+  if (names.contains("spare"))
+    out += fmt::format(
+        "spare    outside the ring, so no data goes to {}; see `predastore ring assign --help`\n",
+        fmt::join(names["spare"], ", "));
+  return out;
+}
+
+// Completes "may fail". Releases before 0.8.0 send only a phrase.
+std::string may_fail_text(const auto& status) {
+  if (!status.tolerance) return status.may_fail;
+  const api::Tolerance& left = *status.tolerance;
+  if (!left.reason) return left.summary.value_or("nothing more");
+  return left.summary.value_or("nothing") + ": " + *left.reason;
 }
 
 // Equal nodes also strand a little space, which needs no action.
@@ -229,10 +178,8 @@ std::string capacity_lines(const api::Status& all) {
                        pool.state == "healthy" ? pool.state : upper(pool.state));
     if (pool.full)
       out += pool.overflows_to ? ", full, overflows to " + *pool.overflows_to : ", FULL";
-    // A cause after "nothing more" would repeat one of the reasons.
-    const std::string may_fail =
-        pool.may_fail.starts_with("nothing more") ? "nothing more" : pool.may_fail;
-    out += pool.in_use ? "; may fail " + may_fail : "; unused: no bucket or class selects it";
+    out += pool.in_use ? "; may fail " + may_fail_text(pool)
+                       : "; unused: no bucket or class selects it";
     out += "\n  space  " + space_lines(pool.capacity, pool.rs, all);
   }
   return out;
@@ -273,13 +220,13 @@ std::string with_warnings(const std::string& text, const std::vector<std::string
 }
 
 int print_cluster_status(const ClusterChoice& cluster, const node::Config& config,
-                         const StatusAnswer& answer) {
+                         const StatusAnswer& answer, bool shows_all) {
   std::string json = status_json(config, answer);
   if (cluster.is_json()) {
     while (!json.empty() && json.back() == '\n') json.pop_back();
     fmt::print("{}\n", printable_json(json));
   } else {
-    fmt::print("{}", status_text(json));
+    fmt::print("{}", status_text(json, shows_all));
   }
   return exit_code_of(answer.state);
 }
@@ -292,7 +239,8 @@ bool sleep_before_poll(Duration elapsed, Duration timeout) {
   return true;
 }
 
-int run_status(const ClusterChoice& cluster, const std::optional<std::string>& wait) {
+int run_status(const ClusterChoice& cluster, const std::optional<std::string>& wait,
+               bool shows_all) {
   const auto timeout = bench::parse_duration(wait.value_or("0"));
   if (!timeout)
     return fail(
@@ -322,10 +270,11 @@ int run_status(const ClusterChoice& cluster, const std::optional<std::string>& w
       return fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail);
     }
     PREDA_TRY_EXIT(kExitConfig, const StatusAnswer answer, ask_status(host, *config));
-    if (!wait || answer.state == "healthy") return print_cluster_status(cluster, *config, answer);
+    if (!wait || answer.state == "healthy")
+      return print_cluster_status(cluster, *config, answer, shows_all);
     denials = answer.is_denied ? denials + 1 : 0;
     if (denials < kStatusDenialsMax && keep_waiting()) continue;
-    const int code = print_cluster_status(cluster, *config, answer);
+    const int code = print_cluster_status(cluster, *config, answer, shows_all);
     std::fflush(stdout);
     if (!answer.is_denied) return fail(code, timed_out + "; the status shows the reasons");
     return fail(
@@ -336,7 +285,6 @@ int run_status(const ClusterChoice& cluster, const std::optional<std::string>& w
 
 // Ends the first line. A single node has no node failures to count.
 std::string tolerance_text(const api::Status& all) {
-  constexpr std::string_view kNoNode = "; no node";
   const bool is_single = all.nodes.size() == 1;
   std::string out;
   if (all.readable && is_single)
@@ -344,17 +292,12 @@ std::string tolerance_text(const api::Status& all) {
   else if (all.readable)
     out = fmt::format(" ({}, can lose {} more{})", all.rs, all.failures_left.value_or(0),
                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
-  std::string parts = all.may_fail;
-  if (parts.empty()) return out;
-  if (constexpr std::string_view kNoMore = "nothing more"; parts.starts_with(kNoMore))
-    return fmt::format("{}\nno further node or drive may fail{}", out,
-                       parts.substr(kNoMore.size()));
-  if (const std::size_t at = parts.find(kNoNode);
-      is_single && at != std::string::npos && parts.find("; no node yet") != at)
-    parts.erase(at, kNoNode.size());
-  return fmt::format("{}\n{} {}", out,
-                     is_single && parts.starts_with("any ") ? "survives the loss of" : "may fail",
-                     parts);
+  if (all.may_fail.empty()) return out;
+  if (all.tolerance && !all.tolerance->summary && !all.tolerance->reason)
+    return out + "\nno further node or drive may fail";
+  const bool survives = is_single && all.tolerance && all.tolerance->summary;
+  return fmt::format("{}\n{} {}", out, survives ? "survives the loss of" : "may fail",
+                     may_fail_text(all));
 }
 
 std::string rebuild_line(const api::Status& all) {
@@ -367,15 +310,10 @@ std::string rebuild_line(const api::Status& all) {
 }
 
 // Nodes of the earlier release may still serve clients, but this one cannot judge the data.
-std::string upgrade_text(const api::Status& all) {
-  Table table{"NODE", "ADDRESS", "S3", "STATE", "USED"};
-  for (const api::NodeStatus& node : all.nodes) add_node_row(table, node);
+std::string upgrade_summary(const api::Status& all) {
   return fmt::format(
-             "cluster  {}  {} of {} nodes up, waiting for the upgrade\nraft     leader {}, term "
-             "{}\n",
-             upper(all.state), all.nodes_up, all.nodes.size(), all.leader.value_or("none"),
-             all.term) +
-         table.text() + check_lines(all);
+      "cluster  {}  {} of {} nodes up, waiting for the upgrade\nraft     leader {}, term {}\n",
+      upper(all.state), all.nodes_up, all.nodes.size(), all.leader.value_or("none"), all.term);
 }
 
 }  // namespace
@@ -385,19 +323,20 @@ std::string status_json(const node::Config& config, const StatusAnswer& answer) 
                        answer.warnings);
 }
 
-std::string status_text(const std::string& text) {
+std::string status_text(const std::string& text, bool shows_all) {
   api::Status all;
   if (!decode_json(text, all, {.filter = printable}))
     return "the admin API returned invalid JSON\n";
   if (decode_response<StatusDenial>(text).denied)
     return "cluster  UNKNOWN  a certificate was rejected, so no node has reported the state\n" +
-           check_lines(all) +
+           fmt::format("reason   {}\n", fmt::join(all.reasons, "\nreason   ")) +
            "  next   Check the certificates with `predastore cert show`, or select another one\n"
            "         with PREDASTORE_OPERATOR.\n";
-  if (awaits_upgrade(all)) return upgrade_text(all);
+  if (awaits_upgrade(all)) return status_screen(upgrade_summary(all), all, shows_all);
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
-  const char* data = is_silent ? "no node is reachable, so the state of the data is unknown"
-                               : readability_text(all);
+  const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
+                     : all.readable ? "all data readable"
+                                    : "NOT all data readable";
   std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
                                 all.nodes_up, all.nodes.size(), data);
   out += tolerance_text(all);
@@ -416,21 +355,17 @@ std::string status_text(const std::string& text) {
   out += journal_line(all);
   out += standby_lines(all);
   out += transport_line(all);
-  out += drain_line(all);
+  out += membership_lines(all);
   out += upgrade_line(all);
-  Table table{"NODE", "ADDRESS", "S3", "STATE", "USED"};
-  for (const api::NodeStatus& node : all.nodes) {
-    add_node_row(table, node);
-    add_drive_rows(table, node, all.problems);
-  }
-  return out + table.text() + check_lines(all);
+  return status_screen(out, all, shows_all);
 }
 
 void add_status_command(Command& root) {
   ClusterCommand status{root, "status",
                         "Show cluster health, redundancy, nodes and pending repairs"};
   auto& wait = status.state<std::optional<std::string>>();
-  status.runs(run_status, wait);
+  status.runs(run_status, wait,
+              status.flag("--all", "Show every problem, node and drive, even beyond one screen"));
   status
       .option_as<std::string>("--wait", wait,
                               "Wait up to this long for a healthy cluster, such as 90 or 5m")

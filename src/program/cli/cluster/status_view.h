@@ -62,6 +62,6 @@ void alternate_by_reachability(std::vector<node::NodeEntry>& nodes, const NodeVi
 node::NodeEntry responder_of(const NodeView& view);
 
 // A status response as `predastore status` prints it.
-std::string status_text(const std::string& json);
+std::string status_text(const std::string& json, bool shows_all = false);
 
 }  // namespace predastore::cli

@@ -119,8 +119,60 @@ TEST(StatusText, shows_the_standby_role_and_nodes_behind_a_broken_link) {
 
 TEST(StatusText, a_single_node_states_its_tolerance_once) {
   EXPECT_THAT(status_text(R"({"readable":true,"rs":"2+1","nodes":[{"name":"n1"}],)"
-                          R"("may_fail":"any 1 drive; no node"})"),
+                          R"("may_fail":"any 1 drive; no node",)"
+                          R"("tolerance":{"summary":"any 1 drive"}})"),
               HasSubstr("readable (2+1)\nsurvives the loss of any 1 drive\nraft"));
+}
+
+TEST(StatusText, the_phrase_of_an_older_server_is_shown_unchanged) {
+  EXPECT_THAT(status_text(R"({"nodes":[{"name":"n1"}],"may_fail":"any 1 drive; no node"})"),
+              HasSubstr("\nmay fail any 1 drive; no node\n"));
+}
+
+TEST(StatusText, a_cause_has_its_consequences_below_it_and_one_step) {
+  const admin::api::Status status{.problems = {{.code = "drive_lost",
+                                                .severity = "warning",
+                                                .text = "a is lost",
+                                                .next_step = "Replace it."},
+                                               {.code = "repair_pending",
+                                                .severity = "error",
+                                                .text = "3 wait",
+                                                .next_step = "Replace it.",
+                                                .consequence = true}}};
+  EXPECT_THAT(status_text(encode_json(status)),
+              ::testing::EndsWith("reason   a is lost\n  effect 3 wait [repair_pending]\n"
+                                  "  next   Replace it.\n  code   drive_lost\n"));
+}
+
+TEST(StatusText, fits_on_a_screen_and_keeps_every_critical_problem) {
+  admin::api::Status status{.state = "degraded"};
+  for (int i = 0; i < 64; ++i) {
+    const std::string name = "n" + std::to_string(i);
+    status.nodes.push_back({.name = name, .state = i == 50 ? "down" : "up", .drive_ok = true});
+    status.nodes.back().drives.resize(4, {.state = "ok", .reconciled = true});
+    status.failing_tasks.push_back({name, "backup", "timed out"});
+    status.problems.push_back({.code = "clock_wrong",
+                               .severity = i < 60 ? "error" : "critical",
+                               .text = "clock of " + name + ".",
+                               .next_step = "Set " + name});
+  }
+  const std::string text = status_text(encode_json(status));
+  EXPECT_LE(std::ranges::count(text, '\n'), 40);
+  for (const char* part : {"of n0.", "of n60.", "of n63.", "Set n63", "predastore status --all"})
+    EXPECT_THAT(text, HasSubstr(part));
+  EXPECT_THAT(status_text(encode_json(status), true), HasSubstr("on node n63"));
+  status.problems.resize(1);
+  EXPECT_THAT(status_text(encode_json(status)), ::testing::ContainsRegex("n50 +DOWN"));
+}
+
+TEST(StatusText, shows_nodes_outside_the_ring_and_a_pending_upgrade) {
+  admin::api::Status status{
+      .feature_level = 23,
+      .nodes = {{.name = "n4", .state = "up", .drive_ok = true, .membership = "spare"}}};
+  status.upgrade = {.waits_for = {"n3"}, .requested = true};
+  for (const char* part :
+       {"up, spare", "outside the ring, so no data goes to n4", "`--upgrade now`"})
+    EXPECT_THAT(status_text(encode_json(status)), HasSubstr(part));
 }
 
 TEST(StatusText, shows_a_hold_before_the_last_node_is_upgraded) {

@@ -121,7 +121,7 @@ class Bundle {
     if (!answer) return skip("status and metrics", answer.error().detail);
     const std::string json = status_json(*config_, *answer);
     add("status.json", "all nodes", json);
-    add("status.txt", "all nodes", status_text(json));
+    add("status.txt", "all nodes", status_text(json, true));
     for (const std::string& problem : answer->problems) skip("status and metrics", problem);
     std::vector<node::NodeEntry> reachable;
     for (const NodeView& view : answer->views) {

@@ -43,8 +43,8 @@ FeatureHealth judge_imports(const importer::ImportOverview& overview, std::int64
   const bool is_suspended = is_paused || overview.state == importer::ImportJobState::stopped;
   FeatureHealth health;
   const auto warn = [&health](const std::string& affected, std::string_view state) {
-    health.findings.push_back({{.advice = &kImportAdvice, .resource = affected},
-                               fmt::format("the import of {} is {}", affected, state)});
+    health.add_warning(kImportAdvice, fmt::format("the import of {} is {}", affected, state),
+                       {.resource = affected});
   };
   if (is_suspended)
     warn(affected_buckets_text(first, buckets), is_paused ? "paused" : "stopped");

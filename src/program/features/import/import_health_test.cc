@@ -21,18 +21,18 @@ TEST(ImportHealth, warns_about_running_imports_only) {
   FeatureHealth health = judge_imports(overview, 10'000);
   EXPECT_EQ(import_gauge(health, "buckets"), 2);
   EXPECT_EQ(import_gauge(health, "lag_seconds"), 6);
-  EXPECT_TRUE(health.findings.empty());
+  EXPECT_TRUE(health.problems.empty());
 
   overview.imports[2].progress.error = "connection refused";
   health = judge_imports(overview, 10'000);
-  ASSERT_EQ(health.findings.size(), 1U);
-  EXPECT_EQ(health.findings[0].text, "the import of bucket stuck is failing");
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0].text, "the import of bucket stuck is failing");
 
   overview.state = importer::ImportJobState::paused;
   health = judge_imports(overview, 10'000);
   EXPECT_EQ(import_gauge(health, "suspended"), 1);
-  ASSERT_EQ(health.findings.size(), 1U);
-  EXPECT_EQ(health.findings[0].text, "the import of bucket fine and 1 more is paused");
+  ASSERT_EQ(health.problems.size(), 1U);
+  EXPECT_EQ(health.problems[0].text, "the import of bucket fine and 1 more is paused");
 }
 
 }  // namespace

@@ -32,8 +32,8 @@ constexpr cluster::Advice kDataLocationAdvice{"data_location",
 
 Task<Result<FeatureHealth>> check_data_location(const node::Config* config, Instant /*deadline*/) {
   FeatureHealth health;
-  health.findings.push_back({{.node = config->node_name, .advice = &kDataLocationAdvice},
-                             config->startup.minio.location_warning});
+  health.add_warning(kDataLocationAdvice, config->startup.minio.location_warning,
+                     {.node = config->node_name});
   co_return health;
 }
 
@@ -63,7 +63,7 @@ Task<Result<FeatureHealth>> check_minio_files(const Host* host, Instant deadline
                               *record.omitted_versions)
                 : "; the conversion omitted objects or settings";
   }
-  health.findings.push_back({{.node = config.node_name, .advice = advice}, std::move(text)});
+  health.add_warning(*advice, std::move(text), {.node = config.node_name});
   health.describe = [record](api::Status& status) {
     status.minio_files = api::MinioFiles{record.file_bytes, record.fingerprint, record.has_losses,
                                          record.omitted_versions};

@@ -136,12 +136,11 @@ Task<Result<std::set<std::string>>> fetch_written_off_buckets(const Host* host,
   }
 }
 
-admin::Finding written_off_finding(const std::set<std::string>& buckets) {
+std::string written_off_text(const std::set<std::string>& buckets) {
   constexpr std::ptrdiff_t kNamedBucketsMax = 10;
   const auto end = std::next(buckets.begin(), std::min(std::ssize(buckets), kNamedBucketsMax));
-  return {{.advice = &kWrittenOffAdvice},
-          fmt::format("a master key was written off, so its objects are NOT readable in: {}{}",
-                      fmt::join(buckets.begin(), end, ", "), end == buckets.end() ? "" : ", ...")};
+  return fmt::format("a master key was written off, so its objects are NOT readable in: {}{}",
+                     fmt::join(buckets.begin(), end, ", "), end == buckets.end() ? "" : ", ...");
 }
 
 // A cluster that encrypts nothing does not query its nodes for keys.
@@ -157,15 +156,14 @@ Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, I
   for (kms::MasterKey& key : report.keys) count_kit_as_export(*shared, key);
   KeyHealth health = judge_keys(report);
   PREDA_CO_TRY(const auto buckets, co_await fetch_written_off_buckets(host, &report, deadline));
-  if (!buckets.empty()) health.findings.push_back(written_off_finding(buckets));
+  if (!buckets.empty()) health.add_warning(kWrittenOffAdvice, written_off_text(buckets));
   // An operator who relies on exports must still learn of a stale one.
   const bool has_export = std::ranges::any_of(report.keys, [](const kms::MasterKey& key) {
     return std::ranges::any_of(key.versions, &kms::KeyVersion::is_exported);
   });
   if (!has_export && reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) {
-    std::erase_if(health.findings, [](const admin::Finding& finding) {
-      return std::string_view{finding.cause.advice->code} == "keyring_export";
-    });
+    std::erase_if(health.problems,
+                  [](const auto& each) { return each.code() == "keyring_export"; });
   }
   co_return feature_health(health);
 }

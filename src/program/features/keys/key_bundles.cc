@@ -98,13 +98,12 @@ Task<Result<FeatureHealth>> check_key_files(const Host* host, const Shared* shar
   }
   if (reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) exposed.clear();
   for (const auto& [reason, names] : exposed)
-    health.findings.push_back(
-        {{.advice = &kDriveRevealsKeysAdvice},
-         fmt::format("a single drive of {} can reveal keys: {}", fmt::join(names, ", "), reason)});
+    health.add_warning(
+        kDriveRevealsKeysAdvice,
+        fmt::format("a single drive of {} can reveal keys: {}", fmt::join(names, ", "), reason));
   if (!rotating.empty())
-    health.findings.push_back(
-        {{.advice = &kTwoAuthoritiesAdvice},
-         fmt::format("more than one CA is trusted by {}", fmt::join(rotating, ", "))});
+    health.add_warning(kTwoAuthoritiesAdvice,
+                       fmt::format("more than one CA is trusted by {}", fmt::join(rotating, ", ")));
   co_return health;
 }
 

@@ -65,41 +65,40 @@ std::vector<kms::VersionName> only_used(std::vector<kms::VersionName> versions,
 }
 
 void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
-  const cluster::ProblemCause cause{.node = node.name, .advice = &kKeyMissingAdvice};
   if (const auto missing = only_used(node.missing, used); !missing.empty()) {
     health.nodes_missing_keys += 1;
-    health.findings.push_back({cause,
-                               fmt::format("node {} lacks master key {}; requests that need it get "
-                                           "503. See `predastore kms status`",
-                                           node.name, version_list_text(missing)),
-                               false});
+    health.add_error(kKeyMissingAdvice,
+                     fmt::format("node {} lacks master key {}; requests that need it get "
+                                 "503. See `predastore kms status`",
+                                 node.name, version_list_text(missing)),
+                     {.node = node.name});
   }
   if (const auto in_memory = only_used(node.not_stored, used); !in_memory.empty()) {
-    health.findings.push_back({cause,
-                               fmt::format("node {} has not stored master key {} in {}", node.name,
-                                           version_list_text(in_memory), node.keyring.path),
-                               false});
+    health.add_error(kKeyMissingAdvice,
+                     fmt::format("node {} has not stored master key {} in {}", node.name,
+                                 version_list_text(in_memory), node.keyring.path),
+                     {.node = node.name});
   }
   for (const std::string& problem : node.keyring.problems)
-    health.findings.push_back({cause, fmt::format("node {}: {}", node.name, problem)});
+    health.add_warning(kKeyMissingAdvice, fmt::format("node {}: {}", node.name, problem),
+                       {.node = node.name});
 }
 
 void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
-  const cluster::ProblemCause cause{.node = node.name, .advice = &kKeyProviderAdvice};
   for (const std::string& warning : node.keyring.provider_warnings)
-    health.findings.push_back({{.node = node.name, .advice = &kProviderWarningAdvice},
-                               fmt::format("node {}: {}", node.name, warning)});
+    health.add_warning(kProviderWarningAdvice, fmt::format("node {}: {}", node.name, warning),
+                       {.node = node.name});
   const auto& versions = node.keyring.unusable_versions;
   if (!versions.empty() && node.keyring.access_error.empty()) {
     health.nodes_without_provider += 1;
-    health.findings.push_back(
-        {{.node = node.name, .advice = &kKeyUnusableAdvice},
-         fmt::format(
-             "node {} cannot use Vault to decrypt with {}. If Vault has lost the version, "
-             "restart no node, and run `predastore kms rotate NAME --provider keyring` before the "
-             "cached keys expire. See \"Failures\" in the encryption guide",
-             node.name, fmt::join(versions, "; ")),
-         false});
+    health.add_error(
+        kKeyUnusableAdvice,
+        fmt::format(
+            "node {} cannot use Vault to decrypt with {}. If Vault has lost the version, "
+            "restart no node, and run `predastore kms rotate NAME --provider keyring` before the "
+            "cached keys expire. See \"Failures\" in the encryption guide",
+            node.name, fmt::join(versions, "; ")),
+        {.node = node.name});
     return;
   }
   // The last failure of a retired version stays, because no later request succeeds.
@@ -109,29 +108,33 @@ void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth&
     problem = fmt::format("its configuration has no [{}] section", used.external_provider);
   if (problem.empty()) return;
   health.nodes_without_provider += 1;
-  health.findings.push_back({cause, fmt::format("node {} cannot use Vault: {}", node.name, problem),
-                             used.external_provider.empty()});
+  health.add(kKeyProviderAdvice, used.external_provider.empty(),
+             fmt::format("node {} cannot use Vault: {}", node.name, problem), {.node = node.name});
 }
 
-std::uint32_t count_copies(const std::vector<kms::NodeKeys>& nodes, const kms::VersionName& name) {
-  const auto stores = [&name](const kms::NodeKeys& node) {
-    return node.is_up && std::ranges::count(node.missing, name) == 0 &&
-           std::ranges::count(node.not_stored, name) == 0;
-  };
-  return static_cast<std::uint32_t>(std::ranges::count_if(nodes, stores));
+cluster::Need need_of(const std::vector<kms::NodeKeys>& nodes, const kms::VersionName& name) {
+  cluster::Need need{cluster::NeedKind::key};
+  for (const kms::NodeKeys& node : nodes) {
+    if (node.is_up && std::ranges::count(node.missing, name) == 0 &&
+        std::ranges::count(node.not_stored, name) == 0)
+      need.holders.push_back({node.node});
+  }
+  need.spare = static_cast<int>(need.holders.size()) - 1;
+  return need;
 }
 
 }  // namespace
 
 KeyHealth judge_keys(const kms::KeyReport& report) {
   const KeysInUse used = keys_in_use(report.keys);
-  KeyHealth health{.unexported_versions = static_cast<std::uint32_t>(used.unexported.size())};
+  KeyHealth health;
+  health.unexported_versions = static_cast<std::uint32_t>(used.unexported.size());
   if (!used.unexported.empty()) {
-    health.findings.push_back(
-        {{.advice = &kKeyringExportAdvice},
-         fmt::format("master key {} has not been exported, and objects cannot be read without it. "
-                     "Run `predastore secret create` once, or `predastore kms export FILE`",
-                     version_list_text(used.unexported))});
+    health.add_warning(
+        kKeyringExportAdvice,
+        fmt::format("master key {} has not been exported, and objects cannot be read without it. "
+                    "Run `predastore secret create` once, or `predastore kms export FILE`",
+                    version_list_text(used.unexported)));
   }
   const auto fails_to_decrypt = [](const kms::NodeKeys& node) {
     return !node.keyring.unusable_versions.empty();
@@ -139,8 +142,9 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
   const auto can_decrypt = [&](const kms::NodeKeys& node) {
     return node.is_up && !fails_to_decrypt(node);
   };
-  health.has_unusable_version = std::ranges::any_of(report.nodes, fails_to_decrypt) &&
-                                std::ranges::none_of(report.nodes, can_decrypt);
+  if (std::ranges::any_of(report.nodes, fails_to_decrypt) &&
+      std::ranges::none_of(report.nodes, can_decrypt))
+    health.needs.push_back({cluster::NeedKind::key, -1});
   std::vector<std::string> sharing;
   for (const kms::NodeKeys& node : report.nodes) {
     if (!node.is_up) continue;
@@ -150,26 +154,20 @@ KeyHealth judge_keys(const kms::KeyReport& report) {
   }
   if (!sharing.empty()) {
     std::ranges::sort(sharing);
-    health.findings.push_back(
-        {{.advice = &kKeyringOnDriveAdvice},
-         fmt::format("the keyring of {} shares a file system with the data, so a stolen drive can "
-                     "be decrypted",
-                     fmt::join(sharing, ", "))});
+    health.add_warning(
+        kKeyringOnDriveAdvice,
+        fmt::format("the keyring of {} shares a file system with the data, so a stolen drive can "
+                    "be decrypted",
+                    fmt::join(sharing, ", ")));
   }
-  for (const kms::VersionName& name : used.in_keyring) {
-    const std::uint32_t copies = count_copies(report.nodes, name);
-    health.fewest_copies = std::min(copies, health.fewest_copies.value_or(copies));
-  }
+  for (const kms::VersionName& name : used.in_keyring)
+    health.needs.push_back(need_of(report.nodes, name));
   return health;
 }
 
 admin::FeatureHealth feature_health(const KeyHealth& keys) {
-  admin::FeatureHealth health{.findings = keys.findings};
-  health.blocks_reads = keys.fewest_copies == 0U || keys.has_unusable_version;
-  if (const auto count = keys.fewest_copies) {
-    const auto text = fmt::format("a master key is stored on {} of the running nodes", *count);
-    health.copies = {*count, {{.advice = &kKeyMissingAdvice}, text}};
-  }
+  admin::FeatureHealth health;
+  health.append(keys);
   health.metrics.gauge("predastore_kms_unexported_versions",
                        "Master key versions in use that have not been exported.",
                        keys.unexported_versions);

@@ -122,7 +122,7 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
   FeatureHealth health;
   if (!reports_recovery_secret(parts->host, parts->shared)) co_return health;
   const auto warn = [&health](const cluster::Advice& advice, std::string text) {
-    health.findings.push_back({{.advice = &advice}, std::move(text)});
+    health.add_warning(advice, std::move(text));
   };
   kms::KitKeeper& keeper = *parts->shared.recovery;
   const std::string& own = parts->host.options.config.startup.recovery_public_key;

@@ -101,7 +101,7 @@ Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
         (is_active(job.state) || job.state == JobState::failed))
       status.rotations.push_back(admin::job_body(job));
   }
-  for (admin::Finding& finding : judge_keys(report).findings)
+  for (cluster::Problem& finding : judge_keys(report).problems)
     status.warnings.push_back(std::move(finding.text));
   PREDA_CO_TRY(const auto missing, co_await call.feature.sealing->fetch_missing(call.deadline()));
   for (const std::string& id : missing)

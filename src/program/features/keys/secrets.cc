@@ -61,11 +61,11 @@ void report_exposed_keys(const access::AccessState& state, std::int64_t sealed_s
     return !record->key().is_enabled() || record->key().changed_ms() >= sealed_since_ms;
   });
   if (keys.empty()) return;
-  health.findings.push_back(
-      {{.advice = &kExposedSecretsAdvice},
-       fmt::format("older backups and files on the drives can contain secrets in plaintext. Access "
-                   "keys to rotate: {}, such as {}",
-                   keys.size(), keys.front()->key().id())});
+  health.add_warning(
+      kExposedSecretsAdvice,
+      fmt::format("older backups and files on the drives can contain secrets in plaintext. Access "
+                  "keys to rotate: {}, such as {}",
+                  keys.size(), keys.front()->key().id()));
 }
 
 Task<Result<FeatureHealth>> check_secrets(const Host* host, kms::SealingKeys* keys,
@@ -74,12 +74,11 @@ Task<Result<FeatureHealth>> check_secrets(const Host* host, kms::SealingKeys* ke
   PREDA_CO_TRY(const auto missing, co_await keys->fetch_missing(deadline));
   if (!missing.empty()) {
     const auto state = co_await host->identities.latest(deadline);
-    health.blocks_reads = !state;
-    health.findings.push_back(
-        {{.advice = &kSealingKeyMissingAdvice},
-         fmt::format("no reachable node has the sealing key {}, which decrypts the access keys",
-                     missing.back()),
-         false});
+    if (!state) health.needs.push_back({cluster::NeedKind::key, -1});
+    health.add_error(
+        kSealingKeyMissingAdvice,
+        fmt::format("no reachable node has the sealing key {}, which decrypts the access keys",
+                    missing.back()));
   }
   PREDA_CO_TRY(const auto problems,
                co_await meta::settings::kSealingProblem.list(host->meta, deadline));
@@ -90,8 +89,8 @@ Task<Result<FeatureHealth>> check_secrets(const Host* host, kms::SealingKeys* ke
   for (const NodeRecord& member : members) {
     for (const auto& [id, text] : problems) {
       if (id != meta::settings::id_of(member.node)) continue;
-      health.findings.push_back({{.node = member.name, .advice = &kSealingAdvice},
-                                 fmt::format("node {}: {}", member.name, text)});
+      health.add_warning(kSealingAdvice, fmt::format("node {}: {}", member.name, text),
+                         {.node = member.name});
     }
   }
   PREDA_CO_TRY(const kms::SealingRecord record, co_await keys->fetch_record(deadline));

@@ -47,13 +47,14 @@ std::string buckets_where(const meta::pb::FeedList& list, const auto& matches) {
 void report_target(admin::FeatureHealth& health, const std::string& name,
                    const DeliveryState& state) {
   if (state.last_error) {
-    health.findings.push_back(
-        {{.advice = &kDeliveryAdvice, .resource = name},
-         fmt::format("delivery to target {} is failing: {}", name, *state.last_error)});
+    health.add_warning(kDeliveryAdvice,
+                       fmt::format("delivery to target {} is failing: {}", name, *state.last_error),
+                       {.resource = name});
   } else if (state.oldest_age_ms >= kDelayWarningMs) {
-    health.findings.push_back({{.advice = &kDeliveryAdvice, .resource = name},
-                               fmt::format("delivery to target {} is {} minutes behind", name,
-                                           state.oldest_age_ms / 60'000)});
+    health.add_warning(kDeliveryAdvice,
+                       fmt::format("delivery to target {} is {} minutes behind", name,
+                                   state.oldest_age_ms / 60'000),
+                       {.resource = name});
   }
   const admin::MetricsPage::Labels labels{{"target", name}};
   health.metrics.gauge("predastore_notification_pending_events",
@@ -77,10 +78,11 @@ void report_full_feeds(admin::FeatureHealth& health, const meta::pb::FeedList& l
              feed.options().refuses_when_full() == refuses;
     });
     if (buckets.empty()) continue;
-    health.findings.push_back(
-        {{.advice = &kFullFeedAdvice, .resource = buckets},
-         fmt::format("the event backlog of {} is full, so {}", buckets,
-                     refuses ? "writes are rejected" : "new events replace the oldest ones")});
+    health.add_warning(
+        kFullFeedAdvice,
+        fmt::format("the event backlog of {} is full, so {}", buckets,
+                    refuses ? "writes are rejected" : "new events replace the oldest ones"),
+        {.resource = buckets});
   }
 }
 
@@ -95,9 +97,9 @@ void report_gaps(admin::FeatureHealth& health, const meta::pb::FeedList& list,
     std::string buckets =
         buckets_where(list, [&](const meta::pb::Feed& feed) { return is_recent(feed.counts()); });
     if (buckets.empty()) buckets = "a deleted bucket";
-    health.findings.push_back(
-        {{.advice = &kGapAdvice, .resource = buckets},
-         fmt::format("events of {} were {} in the last 24 hours", buckets, outcome)});
+    health.add_warning(kGapAdvice,
+                       fmt::format("events of {} were {} in the last 24 hours", buckets, outcome),
+                       {.resource = buckets});
   };
   report(&meta::pb::FeedCounts::last_loss_ms, "lost or discarded");
   report(&meta::pb::FeedCounts::last_rejection_ms, "rejected by a target");

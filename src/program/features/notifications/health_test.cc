@@ -9,8 +9,8 @@ namespace {
 
 std::string notification_warnings(const meta::pb::FeedList& list, std::int64_t now_ms = 0) {
   std::string texts;
-  for (const admin::Finding& finding : judge_notifications(list, now_ms).findings) {
-    EXPECT_TRUE(finding.is_warning);
+  for (const cluster::Problem& finding : judge_notifications(list, now_ms).problems) {
+    EXPECT_TRUE(finding.is_warning());
     texts += finding.text + ";";
   }
   return texts;

@@ -114,11 +114,11 @@ void report_destinations(admin::FeatureHealth& health, Destinations affected,
     const std::size_t others = i + 1 < kNamedDestinationsMax ? 0 : affected.size() - i - 1;
     std::string resource = each.bucket + ":" + each.target;
     if (others > 0) resource += fmt::format("+{}", others);
-    health.findings.push_back(
-        {{.advice = &advice, .resource = std::move(resource)},
-         fmt::format("replication of bucket {} to target {}{} {}", each.bucket, each.target,
-                     others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(each)),
-         !degrades(each, advice)});
+    health.add(
+        advice, !degrades(each, advice),
+        fmt::format("replication of bucket {} to target {}{} {}", each.bucket, each.target,
+                    others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(each)),
+        {.resource = std::move(resource)});
   }
 }
 

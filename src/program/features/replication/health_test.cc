@@ -16,9 +16,9 @@ TEST(ReplicationHealth, reports_every_state_in_which_replicas_are_missing) {
   const auto summary = [&](std::int64_t now_ms = 0) {
     const auto described = describe_destination(source, stored, now_ms);
     std::string text = described.state;
-    for (const admin::Finding& finding : judge_replication({described}).findings) {
-      EXPECT_EQ(finding.cause.resource, "b:t");
-      text += (finding.is_warning ? ";" : " DEGRADED") +
+    for (const cluster::Problem& finding : judge_replication({described}).problems) {
+      EXPECT_EQ(finding.subject.resource, "b:t");
+      text += (finding.is_warning() ? ";" : " DEGRADED") +
               finding.text.substr(finding.text.find("target t ") + 8);
     }
     return text;
@@ -49,9 +49,9 @@ TEST(ReplicationHealth, only_warns_about_the_destination_of_a_tenant) {
   stored.set_failed_count(1);
   const auto described = describe_destination(source, stored, 31'000);
   EXPECT_TRUE(described.degraded);  // for the exit code of `replication status`
-  const auto findings = judge_replication({described}).findings;
+  const auto findings = judge_replication({described}).problems;
   ASSERT_EQ(findings.size(), 2U);
-  EXPECT_TRUE(findings[0].is_warning && findings[1].is_warning);
+  EXPECT_TRUE(findings[0].is_warning() && findings[1].is_warning());
 }
 
 }  // namespace

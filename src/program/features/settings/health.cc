@@ -45,7 +45,7 @@ std::string comparable_value(const std::string& key, const node::SettingValue& v
 }
 
 void compare_setting(const node::SettingScope& row, const SettingsRecord& record,
-                     const SettingsReports& reports, std::vector<admin::Finding>& findings) {
+                     const SettingsReports& reports, admin::FeatureHealth& health) {
   const std::string key = row.name();
   std::map<std::string, std::vector<std::string>> nodes_by_value;
   for (const auto& [name, report] : reports) {
@@ -64,13 +64,14 @@ void compare_setting(const node::SettingScope& row, const SettingsRecord& record
     if (shared.origin == ResolvedSetting::Origin::command && !nodes_by_value.contains(value))
       variants.push_back(value + " in `cluster set`");
     if (shared.origin == ResolvedSetting::Origin::removed_node)
-      findings.push_back({{.advice = &kRemovedSupplierAdvice, .resource = key},
-                          fmt::format("{} ({}) comes from a node that was removed", key, value)});
+      health.add_warning(kRemovedSupplierAdvice,
+                         fmt::format("{} ({}) comes from a node that was removed", key, value),
+                         {.resource = key});
   }
   if (variants.size() < 2) return;
-  findings.push_back(
-      {{.advice = is_shared ? &kSharedSettingAdvice : &kNodeSettingAdvice, .resource = key},
-       fmt::format("{} differs: {}", key, fmt::join(variants, "; "))});
+  health.add_warning(is_shared ? kSharedSettingAdvice : kNodeSettingAdvice,
+                     fmt::format("{} differs: {}", key, fmt::join(variants, "; ")),
+                     {.resource = key});
 }
 
 }  // namespace
@@ -86,32 +87,31 @@ JsonMap<std::string> comparable_settings(const node::Config& config,
   return values;
 }
 
-std::vector<admin::Finding> judge_settings(const SettingsRecord& record,
-                                           const SettingsReports& reports) {
-  std::vector<admin::Finding> findings;
+admin::FeatureHealth judge_settings(const SettingsRecord& record, const SettingsReports& reports) {
+  admin::FeatureHealth health;
   for (const node::SettingScope& row : node::setting_scopes()) {
-    if (row.scope != node::Scope::local) compare_setting(row, record, reports, findings);
+    if (row.scope != node::Scope::local) compare_setting(row, record, reports, health);
   }
   for (const auto& [name, report] : reports) {
     if (report.is_pending)
-      findings.push_back(
-          {.cause = {cluster::ProblemKind::redundancy_unverified, name},
-           .text = fmt::format("node {} has not inherited the shared settings yet", name),
-           .is_warning = false});
+      health.add_error(cluster::kUnverifiedAdvice,
+                       fmt::format("node {} has not inherited the shared settings yet", name),
+                       {.node = name});
     if (!report.audit_failure.empty())
-      findings.push_back({.cause = {.node = name, .advice = &kAuditFailureAdvice},
-                          .text = fmt::format("node {} cannot deliver its audit log: {}", name,
-                                              report.audit_failure),
-                          .is_warning = false});
+      health.add_error(
+          kAuditFailureAdvice,
+          fmt::format("node {} cannot deliver its audit log: {}", name, report.audit_failure),
+          {.node = name});
     if (!report.audit_fallback.empty())
-      findings.push_back({{.node = name, .advice = &kAuditFallbackAdvice},
-                          fmt::format("node {} {}", name, report.audit_fallback)});
+      health.add_warning(kAuditFallbackAdvice,
+                         fmt::format("node {} {}", name, report.audit_fallback), {.node = name});
     if (!report.publish_failure.empty())
-      findings.push_back({{.node = name, .advice = &kUnpublishedAdvice},
-                          fmt::format("node {} failed to publish its changed settings: {}", name,
-                                      report.publish_failure)});
+      health.add_warning(kUnpublishedAdvice,
+                         fmt::format("node {} failed to publish its changed settings: {}", name,
+                                     report.publish_failure),
+                         {.node = name});
   }
-  return findings;
+  return health;
 }
 
 }  // namespace predastore::features

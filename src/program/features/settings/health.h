@@ -26,7 +26,6 @@ using SettingsReports = std::map<std::string, SettingsReport>;  // by node name
 JsonMap<std::string> comparable_settings(const node::Config& config,
                                          const node::SharedSettings& shared);
 
-std::vector<admin::Finding> judge_settings(const SettingsRecord& record,
-                                           const SettingsReports& reports);
+admin::FeatureHealth judge_settings(const SettingsRecord& record, const SettingsReports& reports);
 
 }  // namespace predastore::features

@@ -142,13 +142,11 @@ Task<SettingsReports> SettingsSync::poll(std::vector<NodeRecord> nodes) {
 }
 
 Task<Result<FeatureHealth>> SettingsSync::check(Instant deadline) {
-  FeatureHealth health;
-  if (!gateway_.apply) co_return health;
+  if (!gateway_.apply) co_return FeatureHealth{};
   PREDA_CO_TRY(const auto record, co_await refresh(deadline));
   PREDA_CO_TRY(meta::Topology topology, co_await host_.meta.topology(deadline));
   const SettingsReports reports = co_await poll(std::move(topology.nodes));
-  health.findings = judge_settings(record.value_or(SettingsRecord{}), reports);
-  co_return health;
+  co_return judge_settings(record.value_or(SettingsRecord{}), reports);
 }
 
 }  // namespace predastore::features

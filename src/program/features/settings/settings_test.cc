@@ -32,7 +32,7 @@ class SettingInheritance : public ::testing::Test {
     for (const auto& [id, config] : running)
       reports[id].values = comparable_settings(config, record_.values_of(id));
     std::vector<std::string> texts;
-    for (const admin::Finding& finding : judge_settings(record_, reports))
+    for (const cluster::Problem& finding : judge_settings(record_, reports))
       texts.push_back(finding.text);
     return texts;
   }
@@ -123,7 +123,7 @@ TEST_F(SettingInheritance, a_node_that_has_not_read_the_settings_degrades_the_cl
   reports["b"].is_pending = true;
   const auto pending = judge_settings(record_, reports);
   ASSERT_EQ(pending.size(), 1U);
-  EXPECT_FALSE(pending[0].is_warning);
+  EXPECT_FALSE(pending[0].is_warning());
 }
 
 }  // namespace

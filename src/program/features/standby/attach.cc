@@ -32,8 +32,8 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
     health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
   else if (std::ranges::count(*notes, std::string{standby::kRevokedHereNote},
                               &standby::MirrorNote::detail) > 0)
-    health.findings.push_back({{.advice = &kRevokedKeysAdvice},
-                               "keys that are revoked here were found valid at the source"});
+    health.add_warning(kRevokedKeysAdvice,
+                       "keys that are revoked here were found valid at the source");
   if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
@@ -45,8 +45,9 @@ Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant dead
   PREDA_CO_TRY(const auto contacts, co_await standby::kContacts.list(host->meta, deadline));
   for (const auto& [id, contact] : contacts) {
     if (contact.has_revoked_keys && contact.condition != standby::Condition::ended)
-      health.findings.push_back({{.advice = &kRevokedKeysAdvice, .resource = id},
-                                 "standby " + id + " has found revoked keys that are valid here"});
+      health.add_warning(kRevokedKeysAdvice,
+                         "standby " + id + " has found revoked keys that are valid here",
+                         {.resource = id});
   }
   co_return health;
 }

@@ -24,8 +24,8 @@ class StandbyContacts : public access::AccessFixture {
   std::string summary() {
     const Standbys standbys = run(fetch_standbys(&meta_.service(), soon())).value();
     std::string text = standbys.empty() ? "none" : standbys.front().state;
-    for (const admin::Finding& finding : judge_standbys(standbys).findings)
-      text += finding.is_warning ? " warning" : " degraded";
+    for (const cluster::Problem& finding : judge_standbys(standbys).problems)
+      text += finding.is_warning() ? " warning" : " degraded";
     return text;
   }
 

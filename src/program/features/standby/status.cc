@@ -185,15 +185,13 @@ std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
 
 void judge_switchover(const standby::Snapshot& snapshot, admin::FeatureHealth& health) {
   if (snapshot.demotion && !snapshot.spec)
-    health.findings.push_back({{.advice = &kDemotedAdvice},
-                               "the cluster is demoted in favor of its standby, and rejects writes",
-                               false});
+    health.add_error(kDemotedAdvice,
+                     "the cluster is demoted in favor of its standby, and rejects writes");
   std::uint64_t diverged = 0;
   for (const auto& [name, summary] : snapshot.retained) diverged += summary.diverged;
   if (diverged > 0)
-    health.findings.push_back(
-        {{.advice = &kDivergedAdvice},
-         fmt::format("diverged versions that the other site lacked: {}", diverged)});
+    health.add_warning(kDivergedAdvice,
+                       fmt::format("diverged versions that the other site lacked: {}", diverged));
 }
 
 }  // namespace
@@ -273,23 +271,21 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
     const bool is_copying = status.state == "copying" && failing == 0 && status.error.empty();
     const cluster::Advice* advice = is_copying ? &kFirstCopyAdvice : &kStandbyAdvice;
     if (status.source_rolled_back) advice = &kSourceRollbackAdvice;
-    health.findings.push_back(
-        {{.advice = advice, .resource = status.endpoint}, std::move(warning), !status.degraded});
+    health.add(*advice, !status.degraded, std::move(warning), {.resource = status.endpoint});
   }
   const api::StandbyRole role{status.endpoint, status.state, status.complete_until_ms};
   if (snapshot.spec) health.describe = [role](api::Status& cluster) { cluster.standby = role; };
   if (std::ranges::count(notes, std::string{standby::kNotFollowedNote},
                          &standby::MirrorNote::detail) > 0)
-    health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
-                               "the standby does not follow root keys that also exist locally, so "
-                               "they can stay valid here after a change at the source"});
+    health.add_warning(kStandbyIdentityAdvice,
+                       "the standby does not follow root keys that also exist locally, so "
+                       "they can stay valid here after a change at the source");
   const auto is_long_withheld = [&status](const auto& bucket) {
     return !status.rewound_to_ms && status.time_ms - bucket.second > kWithheldWarningMs;
   };
   if (std::ranges::any_of(snapshot.withheld.buckets, is_long_withheld))
-    health.findings.push_back(
-        {{.advice = &kWithheldAdvice},
-         "the standby withholds the reads of buckets whose access has changed"});
+    health.add_warning(kWithheldAdvice,
+                       "the standby withholds the reads of buckets whose access has changed");
   judge_switchover(snapshot, health);
   admin::MetricsPage& page = health.metrics;
   page.gauge("predastore_standby_buckets", "Buckets that follow a source.", status.buckets.size());
@@ -328,8 +324,7 @@ void judge_emptied_source(const standby::Snapshot& snapshot,
     former_bytes += retained->second.bytes + use.noncurrent_bytes;
   }
   if (former_bytes > 0)
-    health.findings.push_back(
-        {{.advice = &kEmptiedAdvice}, "the standby's source has deleted all objects"});
+    health.add_warning(kEmptiedAdvice, "the standby's source has deleted all objects");
 }
 
 Task<Result<Standbys>> fetch_standbys(meta::SettingsService* meta, Instant deadline) {
@@ -357,21 +352,21 @@ admin::FeatureHealth judge_standbys(const Standbys& standbys) {
   for (const api::StandbyContact& each : standbys) {
     const std::string contact = utc_text(WallTime{each.contact_ms * 1ms});
     if (each.source_rolled_back)
-      health.findings.push_back(
-          {{.advice = &kSourceRollbackAdvice, .resource = each.id},
-           fmt::format("standby {} is paused because this cluster was restored to an earlier "
-                       "state; it may have the only copy of newer data",
-                       each.id),
-           false});
+      health.add_error(
+          kSourceRollbackAdvice,
+          fmt::format("standby {} is paused because this cluster was restored to an earlier "
+                      "state; it may have the only copy of newer data",
+                      each.id),
+          {.resource = each.id});
     else if (each.degraded || each.state == "silent")
-      health.findings.push_back({{.advice = &kRemoteStandbyAdvice, .resource = each.id},
-                                 fmt::format("standby {} is {}; its last contact was at {} UTC",
-                                             each.id, each.state, contact),
-                                 !each.degraded});
+      health.add(kRemoteStandbyAdvice, !each.degraded,
+                 fmt::format("standby {} is {}; its last contact was at {} UTC", each.id,
+                             each.state, contact),
+                 {.resource = each.id});
     if (each.state == "copying")
-      health.findings.push_back(
-          {{.advice = &kFirstCopyAdvice, .resource = each.id},
-           fmt::format("standby {} has not completed its first copy", each.id)});
+      health.add_warning(kFirstCopyAdvice,
+                         fmt::format("standby {} has not completed its first copy", each.id),
+                         {.resource = each.id});
   }
   health.describe = [standbys](api::Status& status) { status.standbys = standbys; };
   return health;

@@ -22,17 +22,17 @@ double standby_metric(const standby::Snapshot& snapshot, const std::string& name
 }
 
 TEST(StandbyHealth, the_lag_grows_even_if_the_follower_reports_nothing) {
-  EXPECT_TRUE(judge_standby(standby_with_lag(2000)).findings.empty());
+  EXPECT_TRUE(judge_standby(standby_with_lag(2000)).problems.empty());
   const standby::Snapshot stuck = standby_with_lag(700'000);
   EXPECT_EQ(standby_metric(stuck, "lag_seconds"), 700);
-  EXPECT_THAT(judge_standby(stuck).findings.at(0).text, testing::HasSubstr("lagging"));
+  EXPECT_THAT(judge_standby(stuck).problems.at(0).text, testing::HasSubstr("lagging"));
   EXPECT_EQ(standby_metric({.now_ms = 5000}, "lag_seconds"), 0);
 }
 
 TEST(StandbyHealth, a_source_below_the_required_level_is_named_and_is_no_pause) {
   standby::Snapshot snapshot = standby_with_lag(60'000);
   snapshot.state.error = standby::kSourceLevelError;
-  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("feature level 23"));
+  EXPECT_THAT(judge_standby(snapshot).problems.at(0).text, testing::HasSubstr("feature level 23"));
   EXPECT_EQ(standby_metric(snapshot, "paused"), 0);
 }
 
@@ -45,16 +45,16 @@ TEST(StandbyHealth, an_extended_selection_has_no_time_until_it_is_copied) {
 
 TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
   const standby::MirrorNotes notes{{"", "key/A", standby::kNotFollowedNote}};
-  EXPECT_THAT(judge_standby(standby_with_lag(0), notes).findings.at(0).text,
+  EXPECT_THAT(judge_standby(standby_with_lag(0), notes).problems.at(0).text,
               testing::HasSubstr("can stay valid here"));
 }
 
 TEST(StandbyHealth, reads_that_are_withheld_for_a_minute_are_reported) {
   standby::Snapshot snapshot = standby_with_lag(59'000);
   snapshot.withheld.buckets["b"] = 5000;
-  EXPECT_TRUE(judge_standby(snapshot).findings.empty());
+  EXPECT_TRUE(judge_standby(snapshot).problems.empty());
   snapshot.now_ms += 2000;
-  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("withholds"));
+  EXPECT_THAT(judge_standby(snapshot).problems.at(0).text, testing::HasSubstr("withholds"));
 }
 
 TEST(StandbyHealth, a_rewound_bucket_is_not_shown_as_deleted) {
@@ -73,9 +73,9 @@ TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
   EXPECT_EQ(standby_metric(snapshot, "failing_buckets"), 0);
   snapshot.buckets["b"].failed.unlisted = 1;
   EXPECT_EQ(standby_metric(snapshot, "failing_buckets"), 1);
-  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("failing"));
+  EXPECT_THAT(judge_standby(snapshot).problems.at(0).text, testing::HasSubstr("failing"));
   snapshot.is_job_running = false;
-  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("paused"));
+  EXPECT_THAT(judge_standby(snapshot).problems.at(0).text, testing::HasSubstr("paused"));
   snapshot.spec->verify.id = 1;
   EXPECT_NE(describe_standby(snapshot, {}).buckets.at(0).verification.value().error, "");
 }
@@ -104,7 +104,7 @@ TEST(StandbyHealth, only_a_copy_that_has_stopped_degrades_the_cluster) {
     standby::Snapshot snapshot = standby_with_lag(row.lag_ms);
     row.change(snapshot);
     EXPECT_EQ(describe_standby(snapshot, {}).state, row.state);
-    EXPECT_EQ(judge_standby(snapshot).findings.at(0).is_warning, !row.is_degraded);
+    EXPECT_EQ(judge_standby(snapshot).problems.at(0).is_warning(), !row.is_degraded);
   }
 }
 
@@ -115,9 +115,9 @@ TEST(EmptiedSource, is_reported_only_if_no_followed_bucket_has_an_object) {
   snapshot.retained["data"].bytes = 0;
   admin::FeatureHealth health;
   judge_emptied_source(snapshot, {{"data", 1}, {"queue", 0}}, health);
-  EXPECT_TRUE(health.findings.empty());
+  EXPECT_TRUE(health.problems.empty());
   judge_emptied_source(snapshot, {{"data", 0}, {"local", 1}, {"queue", 0}}, health);
-  EXPECT_EQ(health.findings.size(), 1U);
+  EXPECT_EQ(health.problems.size(), 1U);
 }
 
 }  // namespace

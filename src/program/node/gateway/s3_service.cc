@@ -135,8 +135,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.account_usage = account_usage_;
   gateway.feed_readers = feed_readers_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
-  gateway.minio_admin_service = minio_admin::make_service(
-      {services.env, identities, admin_keys_, {env_.clock, *options.dispatcher, node_.view()}});
+  gateway.minio_admin_service =
+      minio_admin::make_service({services.env, identities, admin_keys_, {*options.dispatcher}});
   s3::AccessLogOptions log;
   log.region = config().region;
   log.account_id = config().s3_account_id;

@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "cluster/health/cluster_view.h"
+#include "cluster/testing/reports.h"
 #include "kms/key_service.h"
 #include "object/testing/bodies.h"
 #include "outbound/testing/fake_network.h"

@@ -1,9 +1,8 @@
-#include "cluster/health/pool_verdict.h"
+#include "cluster/health/pool_checks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/health/may_fail.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/space_survey.h"
 #include "cluster/testing/reports.h"
@@ -62,20 +61,21 @@ TEST(PoolsOfTwoVoters, no_drive_may_fail_in_a_pool_whose_drives_all_have_metadat
   add_drives(report, Pool{}, {100, 100});
   add_drives(report, Pool::parse("hdd").value(), {400, 400});
   const Verdict verdict = judge(report);
-  EXPECT_THAT(verdict.pools.at(0).may_fail, HasSubstr("nothing: each drive in pool default"));
-  EXPECT_EQ(verdict.pools.at(0).drive_failures_left, 0U);
-  EXPECT_EQ(verdict.pools.at(1).drive_failures_left, 1U);
-  EXPECT_EQ(verdict.drive_failures_left, 0U);
+  EXPECT_THAT(verdict.pools.at(0).may_fail.phrase,
+              HasSubstr("nothing: each drive in pool default"));
+  EXPECT_EQ(verdict.pools.at(0).tolerances.drive.count, 0);
+  EXPECT_EQ(verdict.pools.at(1).tolerances.drive.count, 1);
+  EXPECT_EQ(verdict.tolerances.drive.count, 0);
 }
 
 TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
   add_used_hdds();
-  EXPECT_EQ(judge(report_).may_fail, "any 1 node");
+  EXPECT_EQ(judge(report_).may_fail.phrase, "any 1 node");
   fail(nodes_[0], 1);
   Verdict verdict = judge(report_);
-  EXPECT_EQ(verdict.failures_left, 0U);
+  EXPECT_EQ(verdict.tolerances.node.count, 0);
   EXPECT_EQ(verdict.pools[0].state, State::healthy);
-  EXPECT_EQ(verdict.pools[0].failures_left, 1U);
+  EXPECT_EQ(verdict.pools[0].tolerances.node.count, 1);
   EXPECT_EQ(verdict.pools[1].state, State::degraded);
   fail(nodes_[1], 0);
   EXPECT_TRUE(judge(report_).is_readable);
@@ -83,7 +83,7 @@ TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
   verdict = judge(report_);
   EXPECT_EQ(verdict.state, State::unavailable);
   EXPECT_EQ(verdict.pools[0].state, State::degraded);
-  EXPECT_THAT(verdict.reasons, Contains(HasSubstr("some data in pool hdd has too few")));
+  EXPECT_THAT(verdict.reasons(), Contains(HasSubstr("some data in pool hdd has too few")));
 }
 
 TEST_F(PoolHealth, the_last_drive_of_a_node_is_missed_until_its_own_pool_is_rebuilt) {
@@ -92,23 +92,24 @@ TEST_F(PoolHealth, the_last_drive_of_a_node_is_missed_until_its_own_pool_is_rebu
   nodes_[0].drives[1].is_given_up = nodes_[0].is_drive_good = true;
   repair::RepairSettings& settings = report_.repair_settings.emplace();
   settings.outages.nodes[NodeId{1}].state = repair::OutageState::rebuilt;
-  EXPECT_EQ(judge(report_).may_fail, "nothing more: node n1 has no working drive in pool hdd");
+  EXPECT_EQ(judge(report_).may_fail.phrase,
+            "nothing more: drive /mnt/hdd of node n1 is marked as lost: ");
   settings.pool_outages[hdd_] = settings.outages;
-  EXPECT_EQ(judge(report_).failures_left, 1U);
-  EXPECT_THAT(judge(report_).warnings, Contains(HasSubstr("n1 in pool hdd were rebuilt")));
+  EXPECT_EQ(judge(report_).tolerances.node.count, 1);
+  EXPECT_THAT(judge(report_).warnings(), Contains(HasSubstr("n1 in pool hdd were rebuilt")));
 }
 
 TEST_F(PoolHealth, a_pool_counts_when_it_is_selected_stores_data_or_takes_overflow) {
   add_drives(report_, hdd_, {400, 400, 400});
   for (NodeReport& node : nodes_) fail(node, 1);
-  EXPECT_EQ(judge(report_).may_fail, "any 1 node");
+  EXPECT_EQ(judge(report_).may_fail.phrase, "any 1 node");
   EXPECT_TRUE(may_stop(report_, judge(report_), NodeId{1}));
   std::vector<ClusterReport> uses(3, report_);
   uses[0].selections.insert({hdd_, {2, 1}});
   uses[1].state->pools.overflow[Pool{}] = hdd_;
   uses[2].state->pools.chunks[hdd_][{2, 1}] = 1;
   for (const ClusterReport& use : uses) {
-    EXPECT_EQ(judge(use).failures_left, 0U);
+    EXPECT_EQ(judge(use).tolerances.node.count, 0);
     EXPECT_EQ(judge(use).is_readable, use.state->pools.chunks.empty());
   }
 }
@@ -116,10 +117,10 @@ TEST_F(PoolHealth, a_pool_counts_when_it_is_selected_stores_data_or_takes_overfl
 TEST_F(PoolHealth, only_a_used_pool_without_parity_causes_a_warning) {
   add_drives(report_, hdd_, {400});
   EXPECT_EQ(judge(report_).state, State::healthy);
-  EXPECT_TRUE(judge(report_).warnings.empty());
+  EXPECT_TRUE(judge(report_).warnings().empty());
   report_.selections.insert({hdd_, {1, 0}});
-  EXPECT_EQ(judge(report_).may_fail, "nothing: 1+0 has no redundancy");
-  EXPECT_THAT(judge(report_).warnings, ElementsAre(HasSubstr("nothing may fail in pool hdd")));
+  EXPECT_EQ(judge(report_).may_fail.phrase, "nothing: 1+0 has no redundancy");
+  EXPECT_THAT(judge(report_).warnings(), ElementsAre(HasSubstr("nothing may fail in pool hdd")));
 }
 
 TEST_F(PoolHealth, a_pool_on_one_node_allows_no_node_failure) {
@@ -129,13 +130,13 @@ TEST_F(PoolHealth, a_pool_on_one_node_allows_no_node_failure) {
   ring.algorithm_version = ring::kByDriveVersion;
   ring.slots[0].drives = 3;
   store(hdd_, {2, 1});
-  EXPECT_EQ(judge(report_).may_fail,
+  EXPECT_EQ(judge(report_).may_fail.phrase,
             "any 1 drive but those with the data directory of n1; no node");
   nodes_[1].is_up = false;
   nodes_[1].drives.clear();
   EXPECT_EQ(judge(report_).pools[1].state, State::healthy);
   nodes_[1].pools->insert(hdd_);  // as an older ring would
-  EXPECT_EQ(judge(report_).pools[1].drive_failures_left, 0U);
+  EXPECT_EQ(judge(report_).pools[1].tolerances.drive.count, 0);
 }
 
 TEST_F(PoolHealth, a_queued_chunk_affects_its_pool_and_an_unexamined_one_all) {
@@ -144,27 +145,27 @@ TEST_F(PoolHealth, a_queued_chunk_affects_its_pool_and_an_unexamined_one_all) {
   layout.pool = hdd_;
   for (const NodeReport& node : nodes_) layout.places.emplace_back().node = node.id;
   report_.state->repair_pending = 1;
-  EXPECT_EQ(judge(report_).pools[0].failures_left, 1U);
-  EXPECT_EQ(judge(report_).pools[1].failures_left, 0U);
+  EXPECT_EQ(judge(report_).pools[0].tolerances.node.count, 1);
+  EXPECT_EQ(judge(report_).pools[1].tolerances.node.count, 0);
   report_.state->repair_pending = 2;
-  EXPECT_EQ(judge(report_).pools[0].failures_left, 0U);
+  EXPECT_EQ(judge(report_).pools[0].tolerances.node.count, 0);
 }
 
 TEST_F(PoolHealth, a_full_pool_rejects_writes_unless_its_overflow_has_space) {
   add_used_hdds();
   nodes_[0].drives[0].state = shard::DriveState::full;
-  EXPECT_THAT(judge(report_).reasons, ElementsAre(HasSubstr("in pool default are rejected")));
+  EXPECT_THAT(judge(report_).reasons(), ElementsAre(HasSubstr("in pool default are rejected")));
   report_.state->pools.overflow[Pool{}] = hdd_;
   EXPECT_EQ(judge(report_).state, State::healthy);
-  EXPECT_THAT(judge(report_).warnings, Contains(HasSubstr("overflows to pool hdd")));
+  EXPECT_THAT(judge(report_).warnings(), Contains(HasSubstr("overflows to pool hdd")));
   for (NodeReport& node : nodes_) fail(node, 1);
-  EXPECT_FALSE(judge(report_).is_writable);
+  EXPECT_FALSE(is_writable(judge(report_)));
 }
 
 TEST_F(PoolHealth, the_cluster_is_not_healthy_until_a_new_pool_has_its_ring) {
   add_drives(report_, hdd_, {400});
   report_.state->pools.rings.clear();
-  EXPECT_THAT(judge(report_).reasons, ElementsAre(HasSubstr("the ring of pool hdd")));
+  EXPECT_THAT(judge(report_).reasons(), ElementsAre(HasSubstr("the ring of pool hdd")));
 }
 
 TEST_F(PoolHealth, writable_bytes_follow_the_smallest_node_and_the_degraded_scheme) {
@@ -198,21 +199,29 @@ TEST_F(PoolHealth, a_node_that_growth_waits_for_is_missed) {
   joined.is_voter = joined.may_hold_data = false;
   EXPECT_EQ(judge(report_).state, State::healthy);
   joined.is_awaited = true;
-  EXPECT_THAT(judge(report_).reasons, ElementsAre("node n4 is down: no route"));
+  EXPECT_THAT(judge(report_).reasons(), ElementsAre("node n4 is down: no route"));
 }
 
 TEST_F(PoolHealth, starting_nodes_is_advised_only_if_one_is_down) {
-  const auto cause = [this] {
-    return judge(report_).causes.at("some data has too few shards on nodes that are up");
+  const auto step = [this] {
+    return problem_with(judge(report_), "data_unavailable").advice->next_step;
   };
   for (NodeReport& node : nodes_) {
     node.drives[0].is_unreconciled = true;
     node.is_drive_good = false;
   }
-  ASSERT_NE(cause().advice, nullptr);
-  EXPECT_THAT(cause().advice->next_step, HasSubstr("drive add PATH"));
+  EXPECT_THAT(step(), HasSubstr("Keep the affected objects until"));
   nodes_[2].is_up = false;
-  EXPECT_EQ(cause().kind, ProblemKind::data_unavailable);
+  EXPECT_THAT(step(), HasSubstr("Start the nodes"));
+}
+
+TEST_F(PoolHealth, a_fault_of_another_pool_does_not_degrade_it) {
+  add_used_hdds();
+  nodes_[0].drives[1].scrub.is_checking = true;
+  EXPECT_EQ(judge(report_).state, State::degraded);
+  EXPECT_EQ(judge(report_).pools[0].state, State::healthy);
+  EXPECT_EQ(judge(report_).pools[0].tolerances.node.count, 1);
+  EXPECT_EQ(judge(report_).pools[1].tolerances.node.count, 0);
 }
 
 }  // namespace
