@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "cluster/health/verdict.h"
 #include "sim/cluster.h"
 #include "sim/node_program.h"
 #include "telemetry/log.h"

@@ -64,7 +64,7 @@ TEST(AutomaticGrowth, a_wider_scheme_waits_for_room) {
   const RingRecord alone = cluster_of(1, 1).ring;
   const RingRecord two = with_drives(alone, {{NodeId{1}, 2}}).value();
   const auto fits = [&](const RingRecord& ring, const NodeStatus& status, RsConfig now) {
-    return has_room(ring, {{NodeId{1}, status}}, {1, 0}, now, 0.8);
+    return has_room_to_grow(ring, {{NodeId{1}, status}}, {1, 0}, now, 0.8);
   };
   EXPECT_TRUE(fits(two, node_with({100, 100}, 0), {1, 1}));
   EXPECT_TRUE(fits(two, node_with({100, 100}, 80), {1, 1}));

@@ -6,14 +6,13 @@
 
 namespace predastore::cluster {
 
-using crypto::Holder;
 using crypto::Role;
 
 namespace {
 
 Error refused(std::string why) { return make_error(ErrorCode::Unauthorized, std::move(why)); }
 
-bool is_own(const Holder& holder, std::string_view node_in_path) {
+bool is_own(const crypto::Holder& holder, std::string_view node_in_path) {
   return holder.role == Role::node && node_in_path == fmt::format("{:016x}", holder.node.value());
 }
 
@@ -35,7 +34,7 @@ void Admission::set_renewal_rules(RenewalRules rules) {
   renewal_rules_ = std::move(rules);
 }
 
-Result<void> Admission::admit(const Holder& holder) const {
+Result<void> Admission::admit(const crypto::Holder& holder) const {
   const std::lock_guard lock(mutex_);
   if (holder.role == Role::node && departed_.contains(holder.node))
     return refused("the node of this certificate was removed from the cluster");
@@ -51,20 +50,20 @@ Result<void> Admission::admit(const Holder& holder) const {
   return {};
 }
 
-Result<void> Admission::admit_peer(const Holder& holder) const {
+Result<void> Admission::admit_peer(const crypto::Holder& holder) const {
   Result<void> admitted = admit(holder);
   if (admitted) return admitted;
   {
     const std::lock_guard lock(mutex_);
     if (!renewal_rules_) return admitted;
   }
-  Holder renewed = holder;
+  crypto::Holder renewed = holder;
   renewed.is_self_renewed = true;
   renewed.ends_ms = 0;
   return admit(renewed);
 }
 
-Result<void> Admission::admit_self_renewed(const Holder& holder) const {
+Result<void> Admission::admit_self_renewed(const crypto::Holder& holder) const {
   // Otherwise a revoked key could return with an older certificate that was issued for it.
   const std::string family = holder.serial.substr(0, crypto::kSerialFamilyDigits);
   const auto revoked = rules_.revoked.lower_bound(family);
@@ -79,7 +78,7 @@ Result<void> Admission::admit_self_renewed(const Holder& holder) const {
   return {};
 }
 
-Result<void> Admission::admit(const Holder& holder, Audience audience,
+Result<void> Admission::admit(const crypto::Holder& holder, Audience audience,
                               std::string_view node_in_path) const {
   PREDA_CHECK(admit(holder));
   const std::lock_guard lock(mutex_);

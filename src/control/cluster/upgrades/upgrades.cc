@@ -100,7 +100,7 @@ Task<Result<void>> Upgrades::leave_unserved_level(meta::ClusterState state,
   UpgradeObstacles obstacles = find_obstacles(state, *record, statuses, registry_);
   if (options_.is_read_only) obstacles = {};
   if (!obstacles.is_empty()) {
-    const std::string text = describe(obstacles, state.feature_level).text;
+    const std::string text = describe(obstacles, state.feature_level).problems.front().text;
     if (std::exchange(logged_obstacles_, text) != text)
       telemetry::log_warn("waiting for the upgrade of the cluster", {{"reason", text}});
   }

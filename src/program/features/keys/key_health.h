@@ -17,7 +17,6 @@ struct KeyHealth : cluster::Health {
   std::uint32_t nodes_missing_keys = 0;
   std::uint32_t nodes_without_provider = 0;
 };
-};
 
 // With its needs, the status promises no failure that would lose a master key.
 KeyHealth judge_keys(const kms::KeyReport& report);
