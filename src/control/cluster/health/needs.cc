@@ -219,7 +219,7 @@ void add_copy_needs(const NodeReport& node, int spare, const Layout& layout,
   for (std::size_t i = 0; i < layout.drives.size(); ++i) {
     if (layout.drives[i].node == node.id) witnesses.holders.push_back({node.id, i});
   }
-  witnesses.spare = (static_cast<int>(witnesses.holders.size()) - 1) / 2;
+  witnesses.spare = std::max(1, (static_cast<int>(witnesses.holders.size()) - 1) / 2);
   Need copies{NeedKind::metadata_copies, spare};
   for (const std::size_t i : find_listed(layout, node, &SelfReport::metadata_copy_drives))
     copies.holders.push_back({node.id, i});

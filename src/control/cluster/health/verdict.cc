@@ -101,7 +101,8 @@ void judge_pools(const ClusterReport& report, const std::vector<ClusterReport>& 
   for (const ClusterReport& part : parts) {
     const PoolRoom room = room_of(part, parts);
     Health own = check_pool(part, parts, room, verdict.layout, loss_evidence(report));
-    own.needs.insert(own.needs.end(), common.begin(), common.end());
+    // An exception names the first need that causes it.
+    own.needs.insert(own.needs.begin(), common.begin(), common.end());
     const bool has_fault = own.has_error() || has_faulty_holder(part);
     PoolVerdict pool{condition_of(verdict.layout, own.needs, has_fault, has_zones(part)), room};
     const std::vector<std::string> reasons = texts_of(own.problems, false);
