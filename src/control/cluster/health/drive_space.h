@@ -11,8 +11,9 @@ namespace predastore::cluster {
 inline constexpr const char* kAddDriveCommand = "drive add NEW_PATH --node {0}{2}";
 inline constexpr const char* kAddSpaceStep =
     "If other files fill the file system, remove them. Otherwise mount an empty disk on the "
-    "machine of {0}, and add it as a drive. You can also delete objects, or versions in a "
-    "versioned bucket, which frees their space after about 3 minutes.";
+    "machine of {0}, run `chown predastore: NEW_PATH` there, and add it as a drive. You can also "
+    "delete objects, or versions in a versioned bucket, which frees their space after about 3 "
+    "minutes.";
 
 // What occupies a drive that is full or near full.
 std::string describe_space(const shard::DriveInfo& drive);

@@ -29,7 +29,7 @@ constexpr Advice kNoSpaceAdvice{"no_space", kAddSpaceStep, kAddDriveCommand, tru
 constexpr Advice kExhaustedAdvice{
     "no_space",
     "Free space on the file systems of the full drives, or enlarge them. Otherwise mount an empty "
-    "disk on the machine of {0}, and add it as a drive.",
+    "disk on the machine of {0}, run `chown predastore: NEW_PATH` there, and add it as a drive.",
     kAddDriveCommand, true};
 constexpr Advice kPostponedAdvice{
     "balancing_postponed",

@@ -122,7 +122,8 @@ Result<RestorePlan> plan_restore(const Catalog& catalog, const RestoreTarget& ta
   if (histories.empty())
     return make_error(ErrorCode::NotFound,
                       fmt::format("the drives have no metadata checkpoint. {}. If `predastore "
-                                  "status` never showed a recovery point, restore a backup",
+                                  "status` never showed a recovery point, restore a backup. If the "
+                                  "drives are destroyed, the data on them is lost",
                                   kFindDrives));
   const HistoryId history = target.history.value_or(histories.back());
   if (std::ranges::count(histories, history) == 0)

@@ -72,11 +72,18 @@ Result<ClusterLocation> locate_running(bool is_installation_unreadable) {
                                   "pass --config or --dir",
                                   procedures::kInstalledConfig));
   const auto candidates = candidates_among(servers);
-  if (candidates.empty())
+  if (candidates.empty()) {
+    std::error_code error;
+    const char* const adoption =
+        std::filesystem::exists(procedures::kInstalledDirectory, error)
+            ? ". If this machine was reinstalled, mount its data disks and run `predastore node "
+              "adopt DRIVE...` with their directories"
+            : "";
     return make_error(ErrorCode::NotFound,
                       fmt::format("found no cluster configuration in ./{} or {}, and no running "
-                                  "server of this user. Pass --dir DIR or --config FILE",
-                                  kDemoDirectory, procedures::kInstalledConfig));
+                                  "server of this user. Pass --dir DIR or --config FILE{}",
+                                  kDemoDirectory, procedures::kInstalledConfig, adoption));
+  }
   const auto& [option, location] = *candidates.begin();
   if (candidates.size() > 1 || location.config_file.empty()) {
     std::string message =

@@ -316,6 +316,19 @@ std::string upgrade_summary(const api::Status& all) {
       upper(all.state), all.nodes_up, all.nodes.size(), all.leader.value_or("none"), all.term);
 }
 
+// No node can advise. The screen lists the reasons of the other nodes below this problem.
+api::Problem problem_of_silence(const std::string& reason) {
+  return {.code = "node_down",
+          .severity = "critical",
+          .text = reason,
+          .next_step =
+              "Start the node on its machine, and read `journalctl -u predastore` if that fails. "
+              "If the disk of its data directory has failed, first mount an empty disk there. If "
+              "the node is running, check its admin port and --config.",
+          .command = "systemctl start predastore",
+          .resource = "cluster"};
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -357,6 +370,7 @@ std::string status_text(const std::string& text, bool shows_all) {
   out += transport_line(all);
   out += membership_lines(all);
   out += upgrade_line(all);
+  if (is_silent && !all.reasons.empty()) all.problems = {problem_of_silence(all.reasons.front())};
   return status_screen(out, all, shows_all);
 }
 
