@@ -43,9 +43,9 @@ def try_unmount(point):
     return done.returncode == 0
 
 
-def mount_ext4(point):
+def mount_ext4(point, size="1G"):
     image = point.with_suffix(".img")
-    subprocess.run(["truncate", "--size=1G", image], check=True)
+    subprocess.run(["truncate", f"--size={size}", image], check=True)
     subprocess.run(["mkfs.ext4", "-q", "-m0", "-J", "size=4", image], check=True)
     mount("-o", "loop,noinit_itable", image, point)
     image.unlink()
@@ -54,13 +54,14 @@ def mount_ext4(point):
 class Disk:
     """A file system whose files stay accessible at `path`, below `shelf`, while it is detached."""
 
-    def __init__(self, shelf, copy_of=None, is_broken=False, is_ext4=False):
+    def __init__(self, shelf, copy_of=None, is_broken=False, is_ext4=False, size="1G"):
         """A broken disk has no files and rejects all writes."""
         self.path = pathlib.Path(tempfile.mkdtemp(prefix="disk-", dir=shelf))
+        self.is_broken = is_broken
         if is_ext4:
-            mount_ext4(self.path)
+            mount_ext4(self.path, size)
         else:
-            mount_tmpfs(self.path, "size=1g,ro" if is_broken else "size=1g")
+            mount_tmpfs(self.path, f"size={size},ro" if is_broken else f"size={size}")
         if copy_of:
             shutil.copytree(copy_of, self.path, symlinks=True, dirs_exist_ok=True)
 
@@ -74,6 +75,7 @@ class Disk:
         descriptor = os.open(self.path, os.O_RDONLY)
         fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
         os.close(descriptor)
+        self.is_broken = True
 
     def discard(self):
         unmount(self.path)
