@@ -288,7 +288,7 @@ class Observer:
         return status
 
     def _poll_table(self, partial: bool) -> str:
-        done = self._run_status()
+        done = self._run_status("--all")
         table = done.stdout
         assert done.returncode == EXIT_CODES[table.split()[1].lower()], f"wrong exit code: {done}"
         has_gaps = re.search(r"(?m)^raft +leader none", table)

@@ -91,7 +91,7 @@ class SmallObjects(SpaceTest):
         self.leave_free(1, 12 * MIB)
         wait_for("empty objects are rejected", lambda: not self.stores(0))
         status = self.cluster.wait_for_status_text("deletes can fail too")
-        self.assertNotIn("Delete objects", status)
+        self.assertNotIn("delete objects", status.lower())
         self.delete_every(10)
         self.s3.create_bucket(Bucket="administration")
         self.ledger.verify(self.s3, "on a full file system")

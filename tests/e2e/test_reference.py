@@ -46,7 +46,7 @@ class Reference(unittest.TestCase):
         source = "".join(path.read_text()
                          for path in harness.find_files(harness.ROOT / "src", "*.cc")
                          if not path.stem.endswith("_test"))
-        codes = re.findall(r'(?:Advice k\w+|unavailable|damaged)\{\s*"(\w+)",', source)
+        codes = re.findall(r'(?:Advice k\w+|unavailable|damaged|failed|lost)\{\s*"(\w+)",', source)
         rules = (harness.ROOT / "packaging/monitoring/alerts.yml").read_text()
         alerts = re.findall(r"alert: Predastore(\w+)", rules)
         self.assertEqual(set(re.findall(r"\w+", first_cells)), {"Codes", "Alert", *codes, *alerts})

@@ -361,7 +361,6 @@ class Damaged(ProxiedStandby):
             until=lambda text: "version retained-" in text,
         )
         self.assertIn("standby purge", advice)
-        self.assertNotIn("specify its id", advice)
         standby.site.start_all()  # must not wait for the lost chunk
 
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):

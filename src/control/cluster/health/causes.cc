@@ -23,7 +23,12 @@ struct Case {
     return std::ranges::count(codes, effect.code()) > 0;
   }
   bool is_on_node() const { return effect.subject.node == node.name; }
-  bool is_in(Pool pool) const { return effect.subject.pool.value_or(pool) == pool; }
+  bool is_in(Pool pool) const {
+    const auto is_there = [pool](const meta::RepairItem& item) { return item.layout.pool == pool; };
+    if (is({"repair_pending", "data_damaged"}) && !report.waiting.empty())
+      return std::ranges::any_of(report.waiting, is_there);
+    return effect.subject.pool.value_or(pool) == pool;
+  }
   // A paused repair is a cause of its own.
   bool is_rebuild() const {
     const bool is_paused = report.state && report.state->is_heal_paused;
@@ -56,8 +61,11 @@ bool follows_stopped_node(const Case& it) {
 bool follows_failed_drive(const Case& it) {
   if (it.is_on_node() && !it.drive.place.empty() && it.effect.subject.drive == it.drive.place)
     return true;
-  if (it.is({"metadata_copies", "metadata_disk", "metadata_displaced"})) return it.is_on_node();
-  if (it.is({"no_quorum"})) return it.report.nodes.size() == 1;
+  if (it.is({"metadata_copies", "metadata_displaced"})) return it.is_on_node();
+  // The metadata copies of a single node need a majority of its drives.
+  if (it.is({"no_quorum"}))
+    return it.report.nodes.size() == 1 &&
+           2 * std::ranges::count_if(it.node.drives, is_offline) >= std::ssize(it.node.drives);
   if (!it.is_in(it.drive.pool)) return false;
   // A drive that did not open may itself lack only space.
   const bool has_taken_space = !shard::is_out_of_space(it.drive);

@@ -27,16 +27,20 @@ constexpr auto kLossAdvice = std::to_array<StepAdvice>({
     {"Start the nodes that are down, and keep the affected objects.", "status"},
     {"Mount or reconnect the failed drives, and keep the affected objects.", "status"},
     {"If an earlier drive still exists, mount it at another path of its node, and run `predastore "
-     "drive add PATH` there. If those disks are destroyed, the objects that the command marks as "
+     "drive add PATH` there. If those disks are destroyed, the objects that `predastore heal lost` "
+     "marks as "
      "lost have no copy: upload them again, or run `predastore heal acknowledge`.",
      "heal lost"},
-    {"Resume repair, and keep the affected objects and any replaced drives.", "heal resume"},
+    {"Keep the affected objects until repair has read them again, and keep any replaced drives. "
+     "Repair is paused, so run `predastore heal resume`.",
+     "heal resume"},
     {"Keep the affected objects until repair has read them again with all drives online, because a "
      "drive may still have their shards.",
      "heal status"},
     {"No drive of the cluster has the missing shards. If a removed disk still exists, mount it and "
      "run `predastore drive add PATH`. Otherwise the listed objects are lost: upload them again, "
-     "or delete them. To delete a version, specify its id. If it cannot be deleted, run "
+     "or delete them. To delete a version, specify its id, because a delete marker does not remove "
+     "it. If it cannot be deleted, run "
      "`predastore heal acknowledge`.",
      "heal lost"},
 });

@@ -17,35 +17,35 @@ namespace {
 
 constexpr std::uint32_t kRepeatedFaultsMin = 3;
 
-constexpr const char* kReplaceDrive = "drive replace {1} --node {0}";
-constexpr const char* kReplaceStep =
+// A failed drive counts as lost when all its shards are in the repair queue.
+struct FailureAdvice {
+  constexpr explicit FailureAdvice(const char* step, const char* command = nullptr)
+      : failed{"drive_failed", step, command}, lost{"drive_lost", step, command} {}
+  Advice failed;
+  Advice lost;
+};
+constexpr FailureAdvice kReplaceDrive{
     "Check that the disk is mounted and has free space. After a cable or controller fault, restart "
     "the node. If the disk is broken, mount an empty disk at the same path, run `chown predastore: "
-    "{1}` there, and replace the drive. Without a spare disk, run `predastore drive rm {1} --node "
-    "{0}`.";
-constexpr const char* kNeededDriveStep =
-    "Mount or reconnect the disk, restart the node, and keep the affected objects. Only if the "
-    "disk is destroyed, mount an empty disk at the same path, run `chown predastore: {1}` there, "
-    "and replace the drive. The status then reports what is lost.";
-// These commands must run on the node's own machine, so they stand only in the text.
-constexpr const char* kDataDiskStep =
+    "{1}` there, and replace the drive. If you have no spare disk and the shards fit on the other "
+    "drives, run `predastore drive rm {1} --node {0}`.",
+    "drive replace {1} --node {0}"};
+// The next commands are right only in one case or on one machine, so they stand in the text.
+constexpr FailureAdvice kKeepDrive{
+    "Mount or reconnect the failed drives, restart their nodes, and keep the affected objects. "
+    "Only if the disk is destroyed, mount an empty disk at the same path, and run `chown "
+    "predastore: {1}` and `predastore drive replace {1} --node {0}` there. The status then reports "
+    "what is lost."};
+constexpr FailureAdvice kReplaceDataDisk{
     "This disk also holds the data directory, so it cannot be unmounted while the node runs. After "
     "a cable or controller fault, restart node {0}. If the disk is broken, run `systemctl stop "
     "predastore` on the machine of {0}, mount an empty disk at the same path, and run `systemctl "
     "start predastore`. If no other voter or drive has the metadata, first run `predastore meta "
-    "backup FILE`.";
-constexpr const char* kNoQuorumStep =
-    "Mount or reconnect the disk, and restart node {0}. If the disk is destroyed, run `systemctl "
-    "stop predastore` on the machine of {0}, mount an empty disk at the same path, and run "
-    "`systemctl start predastore`.";
-constexpr Advice kDriveFailed{"drive_failed", kReplaceStep, kReplaceDrive};
-constexpr Advice kDriveLost{"drive_lost", kReplaceStep, kReplaceDrive};
-constexpr Advice kNeededDriveFailed{"drive_failed", kNeededDriveStep, kReplaceDrive};
-constexpr Advice kNeededDriveLost{"drive_lost", kNeededDriveStep, kReplaceDrive};
-constexpr Advice kDataDiskFailed{"drive_failed", kDataDiskStep};
-constexpr Advice kDataDiskLost{"drive_lost", kDataDiskStep};
-constexpr Advice kFailedWithoutQuorum{"drive_failed", kNoQuorumStep};
-constexpr Advice kLostWithoutQuorum{"drive_lost", kNoQuorumStep};
+    "backup FILE`."};
+constexpr FailureAdvice kRestartWithDrive{
+    "Mount or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run "
+    "`systemctl stop predastore` on the machine of {0}, mount an empty disk at the same path, and "
+    "run `systemctl start predastore`."};
 constexpr Advice kDriveRebuilding{"drive_rebuilding",
                                   "Wait for the rebuild before you stop a node or remove a drive.",
                                   "drive ls --node {0}"};
@@ -83,11 +83,10 @@ std::string drive_label(const NodeReport& node, const shard::DriveInfo& drive) {
 // The advice must not discard a disk that may have the only copy of some data.
 const Advice& advice_on_failure(const ClusterReport& report, const shard::DriveInfo& drive,
                                 bool is_readable) {
-  const bool is_lost = shard::is_accounted_for(drive);
-  if (!report.state) return is_lost ? kLostWithoutQuorum : kFailedWithoutQuorum;
-  if (drive.has_data_directory) return is_lost ? kDataDiskLost : kDataDiskFailed;
-  if (!is_readable) return is_lost ? kNeededDriveLost : kNeededDriveFailed;
-  return is_lost ? kDriveLost : kDriveFailed;
+  const FailureAdvice* advice = drive.has_data_directory ? &kReplaceDataDisk : &kReplaceDrive;
+  if (!is_readable)
+    advice = report.state && !drive.has_data_directory ? &kKeepDrive : &kRestartWithDrive;
+  return shard::is_accounted_for(drive) ? advice->lost : advice->failed;
 }
 
 void check_drive_state(const shard::DriveInfo& drive, const std::string& name,
@@ -178,7 +177,8 @@ void check_drives(const ClusterReport& report, const NodeReport& node, bool is_r
           "a drive of node " + node.name + " is outdated: missing shards are being rebuilt",
           {node.name});
     else
-      health.add_error(kDriveFailed, "the drive of node " + node.name + " has failed", {node.name});
+      health.add_error(kReplaceDrive.failed, "the drive of node " + node.name + " has failed",
+                       {node.name});
   }
   check_metadata_space(node, health);
   warn_of_shared_disks(node, health);
@@ -188,7 +188,7 @@ void check_last_drives(const ClusterReport& part, Health& health) {
   for (const NodeReport& node : part.nodes) {
     if (node.may_hold_data && has_only_failed_drives(node.drives) &&
         std::ranges::all_of(node.drives, shard::is_accounted_for))
-      health.add_error(kDriveFailed,
+      health.add_error(kReplaceDrive.failed,
                        fmt::format("node {} has no working drive{}", node.name, in_pool(part)),
                        {node.name, node.drives.front().place});
   }

@@ -14,7 +14,8 @@ constexpr Duration kClockWarning = 10s;
 constexpr Advice kNodeDown{
     "node_down",
     "Start the node on its machine, and read `journalctl -u predastore` if that fails. If the disk "
-    "of its data directory has failed, first mount an empty disk there. If the machine is lost, "
+    "of its data directory has failed, first stop the service and mount an empty disk there. If "
+    "the machine is lost, "
     "run `predastore node token NEW_NODE --host ADDRESS --out FILE`, then `predastore node join "
     "--token FILE` on the new machine, and then `predastore node replace {0} --with NEW_NODE "
     "--dead`.",

@@ -192,7 +192,8 @@ void check_data(const ClusterReport& part, LossEvidence evidence, Health& health
     health.add_error(kUnverifiedAdvice,
                      fmt::format("redundancy is not verified: node {} is checking its shard files "
                                  "after a crash, or after a drive was copied",
-                                 node.name));
+                                 node.name),
+                     {.resource = "cluster"});
     health.needs.push_back({NeedKind::unverified});
   }
 }

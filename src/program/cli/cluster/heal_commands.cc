@@ -34,6 +34,12 @@ std::string chunk_name(const api::DamagedChunk& chunk) {
   return fmt::format("chunk {} of part {}", chunk.chunk_in_part, chunk.part);
 }
 
+// Releases before 0.8.0 have the step only in their status.
+void print_next_step(const std::optional<std::string>& step) {
+  fmt::print("next: {}\n",
+             step.value_or("Delete nothing before you have run `predastore status`."));
+}
+
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
   fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
@@ -58,7 +64,7 @@ void print_damaged(const api::Heal& heal) {
   if (heal.chunks_acknowledged > 0)
     fmt::print("the loss of {} is acknowledged; later losses are listed first\n",
                counted(heal.chunks_acknowledged, "chunk"));
-  if (heal.next_step) fmt::print("next: {}\n", *heal.next_step);
+  print_next_step(heal.next_step);
 }
 
 void print_scans(const std::vector<api::ShardScan>& scans) {
@@ -111,7 +117,7 @@ void print_lost(const api::LostObjects& lost) {
                           [](const auto& each) { return each.upload_id && each.state == "lost"; }))
     fmt::print("a lost upload completes only if its client sends the damaged parts again\n");
   print_scans(lost.scans);
-  if (lost.next_step) fmt::print("next: {}\n", *lost.next_step);
+  if (!lost.objects.empty()) print_next_step(lost.next_step);
 }
 
 // After a failure, prints the pages so far and the cursor that continues the list.

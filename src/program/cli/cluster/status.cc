@@ -345,6 +345,10 @@ std::string status_text(const std::string& text, bool shows_all) {
            fmt::format("reason   {}\n", fmt::join(all.reasons, "\nreason   ")) +
            "  next   Check the certificates with `predastore cert show`, or select another one\n"
            "         with PREDASTORE_OPERATOR.\n";
+  // Releases before 0.8.0 call such data readable.
+  if (!all.tolerance &&
+      std::ranges::count(all.problems, "key_written_off", &api::Problem::code) > 0)
+    all.readable = false;
   if (awaits_upgrade(all)) return status_screen(upgrade_summary(all), all, shows_all);
   const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
   const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
