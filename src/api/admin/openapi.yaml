@@ -821,7 +821,7 @@ paths:
     get:
       operationId: getCluster
       summary: "Show the cluster settings"
-      description: "While the cluster waits for its upgrade, the response has only `feature_level`."
+      description: "While the cluster waits for its upgrade, the response has only `feature_level` and `upgrade`."
       x-audience: nodes
       x-action: predastore:GetCluster
       responses:
@@ -2675,6 +2675,7 @@ components:
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
         balancing: { type: boolean, description: "Whether node weights are fitted to capacity automatically." }
         strict_zones: { type: boolean, description: "Whether a full zone rejects uploads." }
+        upgrade: { type: string, enum: ["auto", "now", "hold"], description: "`now` is pending until the next rise of the feature level." }
     CompletedScrub:
       type: object
       required: [age_seconds, findings]

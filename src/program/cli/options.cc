@@ -121,6 +121,7 @@ std::pair<std::string, std::string> setting_as_option(std::string name, const js
   if (name == "drive_bytes_per_second") return {"drive-speed", text};
   if (name == "rebuild_after_seconds") return {"rebuild-after", text == "0" ? "never" : text + "s"};
   if (name == "feature_level" || name.find("_epoch") != std::string::npos) text += " (read-only)";
+  if (name == "upgrade" && text == "now") text += " (pending until the feature level rises)";
   std::ranges::replace(name, '_', '-');
   return {name, text};
 }

@@ -115,13 +115,15 @@ struct Cluster {
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
   bool balancing = false;      // Whether node weights are fitted to capacity automatically.
   bool strict_zones = false;   // Whether a full zone rejects uploads.
+  // One of: auto, now, hold. `now` is pending until the next rise of the feature level.
+  std::optional<std::string> upgrade{};
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (name, admin, compression, sweep, inline_max_bytes, write_epoch,
                        commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients,
                        list_own_buckets, rebuild_after_seconds, drive_bytes_per_second,
                        bulk_transport, encryption, degraded_writes, minio_profile, balancing,
-                       strict_zones))
+                       strict_zones, upgrade))
 
 // At least one field must be present.
 struct SetCluster {

@@ -308,15 +308,25 @@ Task<Result<api::Cluster>> fetch_settings(const Call& call, const meta::ClusterS
 // The other settings are not available until the level has risen.
 struct UnservedCluster {
   std::uint32_t feature_level = 0;
+  std::string upgrade{};
 };
-BOOST_DESCRIBE_STRUCT(UnservedCluster, (), (feature_level))
+BOOST_DESCRIBE_STRUCT(UnservedCluster, (), (feature_level, upgrade))
+
+// `now` ends with the rise that it has requested.
+const char* upgrade_in_effect(const meta::UpgradeRecord& record, FeatureLevel level) {
+  if (record.wish == meta::UpgradeWish::hold) return "hold";
+  return record.wish == meta::UpgradeWish::now && record.wished_at == level ? "now" : "auto";
+}
 
 Task<Result<Response>> show_cluster(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.meta.cluster_state(call.deadline()));
+  PREDA_CO_TRY(const auto record, co_await meta::load_upgrade(&call.meta, call.deadline()));
+  const std::string upgrade = upgrade_in_effect(record, state.feature_level);
   if (state.feature_level < kLowestServedLevel)
     co_return to_response<UnservedCluster>(
-        UnservedCluster{static_cast<std::uint32_t>(state.feature_level)});
+        UnservedCluster{static_cast<std::uint32_t>(state.feature_level), upgrade});
   Result<api::Cluster> settings = co_await fetch_settings(call, state);
+  if (settings) settings->upgrade = upgrade;
   co_return to_response(std::move(settings));
 }
 
@@ -487,7 +497,7 @@ std::span<const Route> option_routes() {
           "the change within a second."),
       route<show_cluster>(api::kGetCluster, Audience::nodes, "predastore:GetCluster",
                           "Show the cluster settings. While the cluster waits for its upgrade, the "
-                          "response has only `feature_level`.",
+                          "response has only `feature_level` and `upgrade`.",
                           {.is_for_upgrade = true}),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",
                             "Change the cluster settings.", {.is_for_upgrade = true}),
