@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "cluster/identity/join_record.h"
 #include "cluster/members/large_cluster.h"
 #include "cluster/topology/pool_follower.h"
 #include "cluster/topology/ring_fitter.h"
@@ -122,11 +123,25 @@ Task<Result<void>> AutomaticGrowth::take_in(meta::Topology topology, Instant dea
       answers, [digest](const auto& answer) { return answer.second.node_digest == digest; });
   if (!is_known) co_return Result<void>{};
   RingRecord ring = topology.ring;
-  std::size_t holders = member_count(ring);
+  const std::size_t places = nodes_max_ - member_count(ring);
+  std::vector<RingCandidate> candidates;
   for (const NodeId node : waiting_nodes(topology, nodes_max_)) {
     const auto answer = answers.find(node);
-    if (answer == answers.end() || !answer->second.drive.is_available) continue;
-    if (holders++ == nodes_max_) break;
+    candidates.push_back(
+        {.node = node,
+         .name = std::ranges::find(topology.nodes, node, &NodeRecord::node)->name,
+         .is_ready = answer != answers.end() && answer->second.drive.is_available});
+  }
+  if (candidates.size() > places && std::ranges::any_of(candidates, &RingCandidate::is_ready)) {
+    for (RingCandidate& each : candidates) {
+      const std::string id = meta::settings::id_of(each.node);
+      PREDA_CO_TRY(const auto token, co_await kJoinRecord.get(meta_, deadline, id));
+      if (token && !token->machine.empty()) each.joined_ms = token->expires_ms;
+    }
+  }
+  const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
+  for (const NodeId node : admitted_nodes(std::move(candidates), places, now_ms)) {
+    const auto answer = answers.find(node);
     PREDA_CO_TRY(ring, repair::with_node(std::move(ring), node, kUsualWeight, {}));
     if (statuses_in_pool({*answer}, Pool{}).empty()) {
       ring.slots.back().weight = 0;

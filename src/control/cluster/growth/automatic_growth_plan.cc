@@ -1,8 +1,10 @@
 #include "cluster/growth/automatic_growth_plan.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <numeric>
+#include <tuple>
 
 #include "model/rs_scheme.h"
 #include "repair/jobs/ring_change.h"
@@ -123,6 +125,24 @@ std::vector<NodeId> waiting_nodes(const meta::Topology& topology, std::size_t no
       waiting.push_back(node.node);
   }
   return waiting;
+}
+
+std::vector<NodeId> admitted_nodes(std::vector<RingCandidate> candidates, std::size_t places,
+                                   std::int64_t now_ms) {
+  if (candidates.size() > places) {
+    std::ranges::sort(candidates, {}, [](const RingCandidate& each) {
+      return std::tuple{each.joined_ms.value_or(INT64_MAX), each.name.size(), each.name};
+    });
+  }
+  std::vector<NodeId> admitted;
+  for (const RingCandidate& each : candidates) {
+    if (places == 0) break;
+    // The time of the join is from the clock of another node, which may be ahead.
+    const bool is_starting = each.joined_ms && std::abs(now_ms - *each.joined_ms) < kPlaceKeptMs;
+    if (each.is_ready) admitted.push_back(each.node);
+    if (each.is_ready || is_starting) --places;
+  }
+  return admitted;
 }
 
 bool is_outgrown(RsConfig rs, RsConfig now) {

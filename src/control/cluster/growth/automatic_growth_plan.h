@@ -36,6 +36,21 @@ std::optional<RingRecord> with_drives(RingRecord ring,
 std::vector<NodeId> waiting_nodes(const meta::Topology& topology,
                                   std::size_t nodes_max = kAutomaticNodes);
 
+// One of waiting_nodes().
+struct RingCandidate {
+  NodeId node;
+  std::string name{};
+  std::optional<std::int64_t> joined_ms{};  // none: it has not used a join token
+  bool is_ready = false;                    // it responds, and its drives work
+};
+// How long a node that has joined, but is not ready yet, keeps its place from later nodes.
+inline constexpr std::int64_t kPlaceKeptMs = 60'000;
+
+// The ready nodes that get one of `places` now, in the order of their joins. Nodes without a token
+// follow, in the order of their names.
+std::vector<NodeId> admitted_nodes(std::vector<RingCandidate> candidates, std::size_t places,
+                                   std::int64_t now_ms);
+
 // Whether a bucket (or a chunk) has an automatic scheme of a smaller cluster than the one that
 // `now` is of.
 bool is_outgrown(RsConfig rs, RsConfig now);

@@ -35,6 +35,25 @@ TEST(AutomaticGrowth, nodes_wait_for_a_place_until_the_ring_has_three) {
   EXPECT_EQ(waiting_nodes(topology), std::vector<NodeId>{NodeId{4}});
 }
 
+TEST(AutomaticGrowth, nodes_enter_the_ring_in_the_order_of_their_joins) {
+  const NodeId first{9};
+  const NodeId second{5};
+  const NodeId third{2};
+  std::vector<RingCandidate> all{
+      {third, "a", 3000, true}, {second, "b", 2000, true}, {first, "c", 1000, true}};
+  EXPECT_EQ(admitted_nodes(all, 2, 4000), (std::vector{first, second}));
+  // A node that is still starting keeps its place, but not forever.
+  all.back().is_ready = false;
+  EXPECT_EQ(admitted_nodes(all, 2, 4000), std::vector{second});
+  EXPECT_EQ(admitted_nodes(all, 2, 1000 + kPlaceKeptMs), (std::vector{second, third}));
+  // An unused token keeps no place.
+  all.back().joined_ms.reset();
+  EXPECT_EQ(admitted_nodes(all, 2, 4000), (std::vector{second, third}));
+  // Without tokens, the names decide.
+  all = {{third, "n10", {}, true}, {second, "n9", {}, true}, {first, "n8", {}, true}};
+  EXPECT_EQ(admitted_nodes(all, 2, 4000), (std::vector{first, second}));
+}
+
 TEST(AutomaticGrowth, drives_take_the_place_of_nodes_where_one_node_is_alone) {
   const RingRecord alone = cluster_of(1, 1).ring;
   EXPECT_EQ(place_count(alone), 1U);

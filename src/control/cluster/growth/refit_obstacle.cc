@@ -28,7 +28,8 @@ Task<Result<std::string>> fetch_refit_obstacle(meta::MetaService* meta, RingReco
   if (!state.unsettled_nodes.empty()) co_return "a removed node is being rebuilt"s;
   // A new ring would discard the staged one.
   PREDA_CO_TRY(const auto staged, co_await kStagedRing.get(*meta, deadline));
-  if (staged && staged->ring.epoch == state.ring.epoch) co_return "a ring change is staged"s;
+  if (staged && staged->ring.epoch == state.ring.epoch && changes_ring(*staged, state.ring))
+    co_return "a ring change is staged"s;
   PREDA_CO_TRY(const auto settings, co_await repair::fetch_repair_settings(meta, deadline));
   for (const NodeRecord& node : state.nodes) {
     if (settings.maintenance.contains(node.node) &&

@@ -56,8 +56,9 @@ Result<JoinRecord> claim_join(const std::optional<JoinRecord>& stored, const Joi
   if (!record.machine.empty() && record.machine != claim.machine)
     return make_error(ErrorCode::Conflict,
                       "the token was used already, by another machine or for another directory");
-  if (record.machine.empty() && now_ms >= record.expires_ms)
-    return make_error(ErrorCode::Conflict, "the token has expired");
+  if (!record.machine.empty()) return record;
+  if (now_ms >= record.expires_ms) return make_error(ErrorCode::Conflict, "the token has expired");
+  record.expires_ms = now_ms;  // the time of the join, which orders the first nodes
   record.machine = claim.machine;
   return record;
 }

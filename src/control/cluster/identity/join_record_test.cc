@@ -33,6 +33,7 @@ TEST(JoinRecord, the_first_machine_joins_and_may_ask_again_and_no_other_one_does
   const auto joined = claim_join(issued(kNow + 1), {kToken, kMachine}, kNow);
   ASSERT_TRUE(joined.has_value());
   EXPECT_EQ(joined->machine, kMachine);
+  EXPECT_EQ(joined->expires_ms, kNow);
   const JoinRecord& stored = *joined;
   // Long after: whoever has joined has joined.
   const auto again = claim_join(stored, {kToken, kMachine}, kNow + 1'000'000);

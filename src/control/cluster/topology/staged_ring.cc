@@ -142,6 +142,15 @@ std::string ring_checksum(const RingRecord& ring, RingEpoch from) {
   return to_hex(as_bytes(digest::sha256(text)).first(6));
 }
 
+bool changes_ring(const StagedRing& staged, const RingRecord& current) {
+  const auto is_same = [](const RingSlot& left, const RingSlot& right) {
+    return left.slot == right.slot && left.node == right.node && left.weight == right.weight &&
+           left.zone == right.zone && ring::is_pinned(left) == ring::is_pinned(right);
+  };
+  return staged.ring.algorithm_version != current.algorithm_version ||
+         !std::ranges::equal(staged.ring.slots, current.slots, is_same);
+}
+
 Task<Result<RingView>> fetch_ring(Clock& clock, meta::MetaService& meta) {
   RingView view;
   PREDA_CO_TRY(view.topology, co_await meta.topology(clock.now() + kRingTimeout));

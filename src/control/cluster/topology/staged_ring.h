@@ -27,6 +27,9 @@ inline constexpr meta::Setting<StagedRing> kStagedRing{meta::settings::kStagedRi
 // Identifies the change from epoch `from` to `ring`.
 std::string ring_checksum(const RingRecord& ring, RingEpoch from);
 
+// Whether the staged ring differs from `current` in a node, weight, pin or zone.
+bool changes_ring(const StagedRing& staged, const RingRecord& current);
+
 struct RingView {
   meta::Topology topology;
   std::optional<StagedRing> staged;  // absent if the ring has changed since it was staged

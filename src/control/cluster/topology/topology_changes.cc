@@ -121,6 +121,7 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
       co_return make_error(ErrorCode::Conflict,
                            "no ring change is staged; stage one with `predastore ring assign`");
     TopologyOutcome repeated{.epoch = epoch};
+    repeated.notes.emplace_back("no ring change is staged: this one was applied already");
     PREDA_CO_TRY(repeated.job, co_await repeat_rebalance());
     co_return repeated;
   }
@@ -135,7 +136,11 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
   request.wish.ring = staged.ring;
   request.wish.staged = staged.text;
   auto outcome = co_await change(std::move(request));
-  if (outcome) outcome->epoch = next(current.topology.last_epoch());
+  if (!outcome) co_return outcome;
+  outcome->epoch = next(current.topology.last_epoch());
+  if (!changes_ring(staged, current.topology.ring))
+    (outcome->preview ? outcome->preview->plan.notes : outcome->notes)
+        .emplace_back("nothing changes: the staged ring has the same nodes, weights and zones");
   co_return outcome;
 }
 

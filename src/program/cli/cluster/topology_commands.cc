@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -188,7 +189,17 @@ void print_preview(const api::RingPreview& preview, bool is_staged) {
   table.print();
 }
 
-void print_ring(bool is_dry_run, const api::RingState& ring) {
+// The server also stages a ring that equals the current one, for scripts that apply its sum.
+bool has_staged_change(const api::RingState& ring) {
+  const auto is_same = [](const api::Slot& left, const api::Slot& right) {
+    return encode_json(left) == encode_json(right);
+  };
+  return ring.staged && (ring.staged->algorithm != ring.current.algorithm ||
+                         !std::ranges::equal(ring.staged->slots, ring.current.slots, is_same));
+}
+
+void print_ring(bool is_dry_run, api::RingState ring) {
+  if (!has_staged_change(ring)) ring.staged.reset();
   fmt::print("{}epoch {}\n", ring.pools ? "pool default, " : "", ring.current.epoch);
   print_slots(ring.current);
   if (ring.staged) {
@@ -215,14 +226,25 @@ void print_reverted_ring(const api::RingState& ring) {
 }
 
 int assign_node(const ClusterChoice& cluster, const api::AssignNode& request) {
-  return call_cluster(cluster, api::kAssignNode, {}, request)
-      .print(cluster, std::bind_front(print_ring, request.dry_run));
+  const auto print = [&request](const api::RingState& ring) {
+    print_ring(request.dry_run, ring);
+    if (has_staged_change(ring)) return;
+    fmt::print(
+        "nothing to apply: node {} is {}\n", request.node,
+        request.remove ? "not in the ring" : "already in the ring with this weight and zone");
+  };
+  return call_cluster(cluster, api::kAssignNode, {}, request).print(cluster, print);
 }
 
 int apply_ring(const ClusterChoice& cluster, const api::ApplyRing& request) {
-  if (request.version == 0 && request.sum.empty())
+  if (request.version == 0 && request.sum.empty()) {
+    const auto ring = call_cluster(cluster, api::kShowRing);
+    if (ring.exit_code != kExitOk) return ring.exit_code;
     return fail(kExitUsage,
-                "specify the staged change with --sum, as printed by `predastore ring show`");
+                has_staged_change(ring.body)
+                    ? "specify the staged change with --sum, as printed by `predastore ring show`"
+                    : "no ring change is staged; stage one with `predastore ring assign`");
+  }
   return print_topology_change(cluster, request,
                                call_cluster(cluster, api::kApplyRing, {}, request));
 }
