@@ -60,7 +60,7 @@ class Adoption(AdoptionTest):
         machines.stop(1)
         machines.erase(1, "etc", user=SERVICE_USER + 1)
         error = self.rejection(1, "cluster", "init", "--host", "127.0.0.1", "--no-start")
-        self.assertIn("predastore recover", error)
+        self.assertIn("predastore node adopt", error)
         self.assertIn("2 needed, 0 missing", machines.run(1, "recover").stdout)
         machines.run(1, "node", "adopt")
         self.assertEqual(machines.path(1, "etc/ca.key").stat().st_uid, 0)

@@ -99,7 +99,7 @@ class ThreeNodes(WithDrives):
     def test_3_what_cannot_be_is_refused_and_changes_nothing(self):
         places = list(self.live())
         foreign = next((self.cluster.dir / "n2" / "data" / "drives").iterdir())
-        self.assertRegex(self.refuse("add", foreign), "is a drive of node")
+        self.assertRegex(self.refuse("add", foreign), "belongs to node n2, but this is node n1")
         small = self.cluster.base / "small"
         for node in ((), ("--node", "n1")):
             error = self.refuse("add", small, "--capacity", "64MiB", *node)

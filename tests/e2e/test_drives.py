@@ -68,7 +68,7 @@ class Drives(JoinedClusterTest):
         shutil.copytree(self.drive(3, 1), one)
         self.cluster.resume(3)
         said = self.start_and_fail(2)
-        self.assertRegex(said, r"drive drives/1: drive [0-9a-f]{32} belongs to node [0-9a-f]{16}, this is node")
+        self.assertRegex(said, "drives/1 belongs to node n3, but this is node n2")
         shutil.rmtree(one)
         aside.rename(one)
         self.cluster.start(2)

@@ -12,7 +12,7 @@ from manual_machines import Machines, Shell
 BACKUP = harness.Pattern("backup", 600 * harness.KIB).bytes()
 
 
-class HomeServer(unittest.TestCase):
+class HomeServerTest(unittest.TestCase):
     def setUp(self) -> None:
         self.machines = Machines(type(self))
         self.shell = shell = Shell(self.machines, 1)
@@ -36,6 +36,28 @@ class HomeServer(unittest.TestCase):
         stored = self.machines.boto3(1).get_object(Bucket="backups", Key="laptop")
         self.assertEqual(stored["Body"].read(), BACKUP)
 
+    def lose_the_ssd(self) -> tuple[str, manual.Step]:
+        """Returns the manual's commands for the adoption and for the start."""
+        self.machines.kill(1)
+        self.shell.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
+        guide = manual.section("guides/tasks.md", "Set up a home server")
+        adopt = re.search(r"`(node adopt .*) FILE`", guide)[1]
+        self.assertNotIn("--allow-missing-drives", adopt)
+        _, start = manual.steps("guides/metadata.md", "A machine was reinstalled")
+        return f"predastore {adopt} /mnt/safe/secret", start
+
+
+class UsedSsd(HomeServerTest):
+    def test_an_object_on_the_ssd_keeps_the_adoption_from_ignoring_it(self) -> None:
+        self.set_up_server()
+        self.machines.wait_for_status(state="healthy", problems=[], drive_failures_left=1)
+        self.shell.run("predastore bucket set backups --pool default --force")
+        self.machines.boto3(1).put_object(Bucket="backups", Key="laptop", Body=BACKUP)
+        adopt, _ = self.lose_the_ssd()
+        self.assertIn("--allow-missing-drives", self.shell.run(f"{adopt} 2>&1", codes=(1,)))
+
+
+class HomeServer(HomeServerTest):
     def test_the_ssd_fails_and_then_a_hard_disk(self) -> None:
         machines, shell = self.machines, self.shell
         self.set_up_server()
@@ -43,11 +65,8 @@ class HomeServer(unittest.TestCase):
         machines.wait_for_status(state="healthy", problems=[], drive_failures_left=1)
         wait_for_recovery_point(machines.expect_status)
 
-        machines.kill(1)
-        shell.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
-        adopt, start = manual.steps("guides/metadata.md", "A machine was reinstalled")
-        drives = "/mnt/hdd[123] --allow-missing-drives --secret-file /mnt/safe/secret"
-        shell.run(adopt.commands.replace("/var/lib/predastore", drives))
+        adopt, start = self.lose_the_ssd()
+        self.assertIn("no object has data in the pool default", shell.run(adopt))
         shell.install_certificate()
         shell.run(start)
         self.expect_backup()

@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "drives/drive_owner.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
 #include "env/config_files.h"
@@ -36,13 +37,12 @@ Result<void> check_identity(const node::Config& config, const std::string& path)
                       fmt::format("{}/drive.id: {}", path, identity.error().detail));
   if (identity->cluster == config.cluster_id && identity->node == config.node_id) return {};
   if (identity->cluster != config.cluster_id)
-    return make_error(ErrorCode::Conflict,
-                      fmt::format("{} is a drive of another cluster, {}. Use an empty directory",
-                                  path, to_hex(identity->cluster.span())));
-  return make_error(ErrorCode::Conflict,
-                    fmt::format("{} is a drive of node {:016x}, and may have its shards. Add it on "
-                                "that node (see `predastore node ls`), or use an empty directory",
-                                path, identity->node.value()));
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("{} is a drive of another cluster, {}. Move the disk back to that "
+                    "cluster, or add another disk",
+                    path, to_hex(identity->cluster.span())));
+  return foreign_disk_error(config, {path, identity->node});
 }
 
 // The service does not run as root, who adds drives.

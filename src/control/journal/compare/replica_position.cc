@@ -8,7 +8,10 @@
 #include "cluster/members/member_replica.h"
 #include "journal/format/segment.h"
 #include "kv/file_check.h"
+#include "kv/overlay_store.h"
 #include "meta/queries/own_nodes.h"
+#include "meta/queries/queries.h"
+#include "meta/service/answers.h"
 #include "meta/settings.h"
 #include "meta/state/entry_summary.h"
 #include "raft/copies/copy_inspection.h"
@@ -17,6 +20,7 @@ namespace predastore::journal {
 namespace {
 
 constexpr std::size_t kLogReadBytes = 1U << 20;
+constexpr std::size_t kReplayMaxBytes = 256U << 20;
 
 void advance(ReplicaPosition& position, const raft::Entry& entry) {
   if (entry.command.empty() || entry.is_configuration) return;
@@ -83,6 +87,46 @@ Result<void> read_complete_state(kv::KeyValueStore& store, const std::string& su
   return {};
 }
 
+Task<Result<void>> replay_log(raft::EntryLog* log, meta::StateMachine* state) {
+  const raft::TermLog& terms = log->terms();
+  if (!terms.term_at(state->applied_index()))
+    co_return make_error(ErrorCode::Corruption, "the log does not match the state");
+  std::size_t size_bytes = 0;
+  for (auto index = state->applied_index() + 1; index <= terms.last_index();) {
+    PREDA_CO_TRY(const auto entries, co_await log->read(index, terms.last_index(), kLogReadBytes));
+    std::vector<raft::CommittedEntry> commands;
+    for (const raft::Entry& entry : entries) {
+      size_bytes += entry.command.size();
+      if (!entry.command.empty() && !entry.is_configuration)
+        commands.push_back(as_journaled(entry));
+    }
+    if (size_bytes > kReplayMaxBytes)
+      co_return make_error(ErrorCode::NoSpace, "the log is too long to apply in memory");
+    if (!commands.empty()) {
+      PREDA_CO_CHECK(co_await state->apply(std::move(commands)));
+    }
+    index += entries.size();
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<std::set<Pool>>> query_used_pools(meta::StateMachine* state) {
+  if (!state->is_initialised()) co_return make_error(ErrorCode::NotFound, "the state is empty");
+  meta::pb::Query query;
+  query.set_version(meta::kQueryVersion);
+  query.mutable_topology();
+  PREDA_CO_TRY(const std::string bytes, co_await state->query(query.SerializeAsString()));
+  meta::pb::QueryAnswer answer;
+  PREDA_CO_CHECK(meta::parse_answer(bytes, answer));
+  PREDA_CO_CHECK(meta::check_code(answer));
+  std::set<Pool> used;
+  for (const meta::pb::SchemeCount& scheme : answer.topology().schemes()) {
+    PREDA_CO_TRY(const Pool pool, Pool::from_stored(scheme.pool()));
+    used.insert(pool);
+  }
+  co_return used;
+}
+
 class ReplicaFiles {
  public:
   ReplicaFiles(Environment env, const std::string& data_dir) : env_(env) {
@@ -132,6 +176,24 @@ class ReplicaFiles {
     }
     PREDA_CO_TRY(const auto state, meta::StateMachine::open(env_, *std::move(store)));
     co_return co_await position_of(state.get(), end);
+  }
+
+  Task<Result<std::set<Pool>>> used_pools() {
+    PREDA_CO_CHECK(co_await open_log());
+    if (finding_ != raft::Finding::none)
+      co_return make_error(ErrorCode::Corruption, "the log is damaged or has diverged");
+    kv::RocksOptions options;
+    options.path = co_await find_state();
+    options.families = meta::family_names();
+    options.large_values = meta::kInline;
+    auto open = [&options] { return kv::open_rocks_read_only(options); };
+    auto stored = co_await run_blocking(env_.blocking, open);
+    // Without a state, replay_log() requires a log that was never trimmed.
+    if (!stored && stored.error().code != ErrorCode::NotFound) co_return stored.error();
+    auto overlay = kv::open_overlay(stored ? *std::move(stored) : nullptr);
+    PREDA_CO_TRY(const auto state, meta::StateMachine::open(env_, std::move(overlay)));
+    PREDA_CO_CHECK(co_await replay_log(copy_->log.get(), state.get()));
+    co_return co_await query_used_pools(state.get());
   }
 
   // Damage must not hide that the replica has entries which its group lacks.
@@ -238,6 +300,13 @@ Task<Result<ReplicaPosition>> verify_replica(Environment env, std::string data_d
   co_await files.close();
   if (!position) co_return files.position_after(position.error());
   co_return position;
+}
+
+Task<Result<std::set<Pool>>> load_used_pools(Environment env, std::string data_dir) {
+  ReplicaFiles files{env, data_dir};
+  auto used = co_await files.used_pools();
+  co_await files.close();
+  co_return used;
 }
 
 Task<void> load_replaced_groups(FileSystem* files, std::string data_dir, ClusterId cluster,

@@ -7,9 +7,14 @@
 #include <map>
 #include <utility>
 
+#include "drives/copies/metadata_copies.h"
 #include "drives/drive_edit.h"
+#include "drives/drive_owner.h"
 #include "drives/drive_sections.h"
 #include "drives/new_drive.h"
+#include "env/host.h"
+#include "env/run_task.h"
+#include "journal/compare/replica_position.h"
 #include "procedures/config_edit.h"
 #include "procedures/package.h"
 #include "procedures/recovery/adopt_files.h"
@@ -39,8 +44,10 @@ Result<void> add_found_drive(DriveSurvey& survey, const std::string& path, Found
     const std::optional<shard::DriveIdentity>& known = survey.at(other).identity;
     const char* conflict = nullptr;
     if (known && known->drive == drive.identity->drive) conflict = "are copies of one drive";
-    if (found.node != drive.identity->node) conflict = "belong to different nodes";
-    if (found.cluster != drive.identity->cluster) conflict = "belong to different clusters";
+    if (found.cluster != drive.identity->cluster)
+      conflict = "belong to different clusters";
+    else if (found.node != drive.identity->node)
+      return drives::different_nodes_error({other, found.node}, {drive.path, drive.identity->node});
     if (conflict != nullptr)
       return make_error(ErrorCode::Conflict,
                         fmt::format("{} and {} {}. Check that the right disks are mounted", other,
@@ -85,10 +92,7 @@ Result<void> find_data_and_home(DriveSurvey& survey, FoundNode& found) {
     const auto text = load_text(path + "/drives.list");
     const auto list = shard::decode_drive_list(text ? *text : "");
     if (list && list->node != found.node)
-      return make_error(
-          ErrorCode::Conflict,
-          fmt::format("{} and {} belong to different nodes. Check that the right disks are mounted",
-                      found.drives.front(), path));
+      return drives::different_nodes_error({found.drives.front(), found.node}, {path, list->node});
     if (found.data_dir.empty()) found.data_dir = contents.path;
   }
   return {};
@@ -113,6 +117,20 @@ std::vector<FoundDirectory> adoption_candidates(DriveSurvey& survey, const Found
   }
   for (const node::DriveEntry& drive : node::drives_of(config)) add(drive.directory, false);
   return all;
+}
+
+// The check rejects copies that may be outdated.
+Task<Result<std::set<Pool>>> load_pools_of_copies(Environment env, node::Config config) {
+  const drives::MakeDrive plain_access;
+  PREDA_CO_CHECK(co_await drives::check_metadata_exists(env, config, plain_access));
+  PREDA_CO_TRY(const auto directories, co_await drives::find_metadata_directories(env, config));
+  if (directories.empty()) co_return make_error(ErrorCode::NotFound, "found no metadata");
+  std::set<Pool> used;
+  for (const std::string& directory : directories) {
+    PREDA_CO_TRY(std::set<Pool> of_copy, co_await journal::load_used_pools(env, directory));
+    used.merge(of_copy);
+  }
+  co_return used;
 }
 
 }  // namespace
@@ -182,6 +200,11 @@ Result<std::string> with_found_drives(DriveSurvey& survey, const FoundNode& foun
   return drives::with_moved_drives(std::move(text), file.config, moves);
 }
 
+Result<std::set<Pool>> find_used_pools(const node::Config& config) {
+  ProductionHost host{1};
+  return run_until_done(host.loop, load_pools_of_copies(host.environment(), config));
+}
+
 Result<void> check_no_orphaned_drive(const std::string& directory) {
   DriveSurvey survey;
   if (survey.at(directory).names.contains(drives::kHomeConfigFile)) return {};
@@ -191,8 +214,8 @@ Result<void> check_no_orphaned_drive(const std::string& directory) {
   return make_error(
       ErrorCode::AlreadyExists,
       fmt::format("{0} is not empty: it has the data of an existing node ({1}). To bring that node "
-                  "back, run `predastore recover {0}`. If it was removed, `node join --drives-of` "
-                  "reuses its drives. A new node needs an empty directory",
+                  "back, run `predastore node adopt {0}`. If it was removed, `node join "
+                  "--drives-of` reuses its drives. A new node needs an empty directory",
                   data, found.empty() ? data + "/drives.list" : found.front() + "/drive.id"));
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,10 @@ Result<FoundNode> find_node(DriveSurvey& survey, const std::vector<std::string>&
 // is its meaning at its previous path.
 Result<std::string> with_found_drives(DriveSurvey& survey, const FoundNode& found, std::string text,
                                       const node::Config& before, const std::string& path);
+
+// The pools that have chunks, by the metadata on the drives of a stopped node without peers. Fails
+// if the node could not start from that metadata. Changes nothing.
+Result<std::set<Pool>> find_used_pools(const node::Config& config);
 
 // AlreadyExists if a new node in `directory` would find the drive of a previous node.
 Result<void> check_no_orphaned_drive(const std::string& directory);

@@ -378,7 +378,18 @@ class AdoptionPlanner {
       const RsConfig rs = config_.is_rs_automatic ? automatic_rs(totals[pool.first]) : config_.rs;
       return is_alone() ? pool.second <= rs.parity_shards : missing.size() <= all.size() / 2;
     };
-    if (std::ranges::all_of(absent, is_tolerated) || options_.allows_missing_drives) return {};
+    std::erase_if(absent, is_tolerated);
+    if (absent.empty() || options_.allows_missing_drives) return {};
+    // With other nodes, the local metadata may be outdated.
+    if (is_alone() && totals.size() > 1) {
+      const Result<std::set<Pool>> used = find_used_pools(config_);
+      const auto is_used = [&used](const auto& pool) { return used->contains(pool.first); };
+      if (used && std::ranges::none_of(absent, is_used)) {
+        for (const auto& [pool, count] : absent)
+          plan_.lines.push_back(fmt::format("no object has data in the pool {}", pool.name()));
+        return {};
+      }
+    }
     return make_error(
         ErrorCode::Conflict,
         "too few drives: " + problem +

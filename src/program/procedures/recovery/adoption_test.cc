@@ -387,7 +387,8 @@ TEST_F(AdoptionTest, a_withheld_node_key_is_deleted_from_the_drives) {
 TEST_F(AdoptionTest, a_new_node_rejects_a_directory_with_a_drive) {
   EXPECT_TRUE(check_no_orphaned_drive(at("etc")));
   for (const char* name : {"lib", "a"})
-    EXPECT_THAT(check_no_orphaned_drive(at(name)).error().detail, HasSubstr("predastore recover"));
+    EXPECT_THAT(check_no_orphaned_drive(at(name)).error().detail,
+                HasSubstr("predastore node adopt"));
 }
 
 }  // namespace

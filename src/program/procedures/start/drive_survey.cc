@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "crypto/key_files.h"
+#include "drives/drive_owner.h"
 #include "env/open_path.h"
 #include "env/thread_pool.h"
 
@@ -177,6 +178,8 @@ Result<void> DriveSurvey::check(const node::Config& config) {
     if (std::ranges::any_of(absent, covers)) continue;
     is_any_mounted = true;
     if (!found.identity) continue;
+    if (found.identity->cluster == config.cluster_id && found.identity->node != config.node_id)
+      return drives::foreign_disk_error(config, {found.path, found.identity->node});
     identities.push_back(*found.identity);
     identities.back().place = drive.place;
   }
@@ -187,6 +190,16 @@ Result<void> DriveSurvey::check(const node::Config& config) {
                     fmt::join(absent, ", ")));
   const auto owned = shard::check_drive_owners(config.cluster_id, config.node_id, identities);
   if (!owned) return make_error(ErrorCode::Conflict, owned.error().detail);
+  const DirectoryContents& data = at(config.data_dir);
+  const auto hides_data = [&data](const std::string& point) {
+    return drives::is_beneath(data.path, point);
+  };
+  if (data.names.contains("drives.list") && std::ranges::none_of(absent, hides_data)) {
+    const auto text = load_text(data.path + "/drives.list");
+    const auto list = shard::decode_drive_list(text ? *text : "");
+    if (list && list->cluster == config.cluster_id && list->node != config.node_id)
+      return drives::foreign_disk_error(config, {data.path, list->node});
+  }
   return check_roles(config);
 }
 

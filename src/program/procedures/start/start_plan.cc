@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/members/members_file.h"
+#include "drives/drive_owner.h"
 #include "drives/drive_sections.h"
 #include "drives/new_drive.h"
 #include "procedures/start/drive_matching.h"
@@ -74,11 +75,7 @@ class StartPlanner {
       }
       if (owner == NodeId{} || is_stray(directory, owner)) continue;
       if (node_ != NodeId{} && owner != node_)
-        return make_error(
-            ErrorCode::Conflict,
-            fmt::format(
-                "{} and {} belong to different nodes. Check that the right disks are mounted",
-                first, directory));
+        return drives::different_nodes_error({first, node_}, {directory, owner});
       if (first.empty()) first = directory;
       node_ = owner;
       if (!found.home_files) continue;
@@ -110,7 +107,7 @@ class StartPlanner {
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is a drive of a node whose configuration was not found. Also "
                                   "specify the directory that contains predastore.toml. If it is "
-                                  "lost, run `predastore recover`",
+                                  "lost, run `predastore node adopt DRIVE...` with all drives",
                                   *drive));
   }
 

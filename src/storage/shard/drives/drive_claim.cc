@@ -380,13 +380,13 @@ Result<void> check_drive_owners(ClusterId cluster, NodeId node,
     const bool has_owner = identity.cluster != ClusterId{};
     if (has_owner && identity.cluster != cluster)
       return refusal(
-          fmt::format("belongs to cluster {}, not to this cluster ({}); mount the correct drive or "
-                      "use an empty directory",
+          fmt::format("belongs to cluster {}, not to this cluster ({}). Move the disk back to "
+                      "that cluster, which may need its data",
                       to_hex(identity.cluster.span()), to_hex(cluster.span())));
     if (has_owner && identity.node != node)
       return refusal(
-          fmt::format("belongs to node {:016x}, this is node {:016x}; mount the correct drive or "
-                      "use an empty directory",
+          fmt::format("belongs to node {:016x}, this is node {:016x}. Move the disk back to "
+                      "that node, which may need its data",
                       identity.node.value(), node.value()));
     const auto [other, is_first] = places.try_emplace(identity.drive, identity.place);
     if (!is_first)
