@@ -363,8 +363,12 @@ int serve(const std::string& config_file, const node::StartupOptions& startup,
   if (::access(config_file.c_str(), F_OK) != 0 && errno == ENOENT)
     return fail(kExitNotFound,
                 fmt::format("cannot read {}: No such file or directory. If a node has lost "
-                            "this file, run `predastore recover DRIVE...`",
-                            config_file));
+                            "this file, mount its data disks and run `predastore node adopt "
+                            "DRIVE...{}` with their directories",
+                            config_file,
+                            config_file == procedures::kInstalledConfig
+                                ? ""
+                                : " --config " + shell_word(config_file)));
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {

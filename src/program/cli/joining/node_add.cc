@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 
 #include "base/parse.h"
@@ -133,7 +134,7 @@ Result<procedures::NodeFiles> files_of_new_node(const node::Config& like,
                                                 const NodeAddOptions& options,
                                                 const api::NodeList& answer) {
   PREDA_TRY(auto nodes, current_nodes(answer));
-  PREDA_TRY(const auto authority, procedures::load_authority(options.ca_directory));
+  PREDA_TRY(const auto authority, load_issuing_authority(options.ca_directory));
   procedures::NodeFiles files =
       files_like(like, procedures::entry_at(options.address, options.name), std::move(nodes));
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {options.address.host, "localhost"}));
@@ -198,12 +199,47 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
   fmt::print(
       "node {} (id {:016x}) is registered\n"
       "next: copy {} to its host, start `predastore server --config predastore.toml` there, then\n"
-      "      predastore ring assign {} && predastore ring show\n",
-      options.name, files.node.id.value(), options.out, shell_word(options.name));
+      "{}      predastore ring assign {} && predastore ring show\n",
+      options.name, files.node.id.value(), options.out,
+      replacement_advice(down_ring_nodes(answer.body), options.name), shell_word(options.name));
   return kExitOk;
 }
 
 }  // namespace
+
+Result<crypto::CertificateAuthority> load_issuing_authority(const std::string& directory) {
+  const std::string key = directory + "/ca.key";
+  if (std::error_code error; std::filesystem::exists(key, error) || error)
+    return procedures::load_authority(directory);
+  return make_error(
+      ErrorCode::NotFound,
+      fmt::format("cannot find the CA key, {}. Run this command on the machine that has the key. "
+                  "If that machine is lost, restore the key with the recovery secret: run "
+                  "`predastore cert restore --secret-file FILE --ca DIR`, and repeat this command "
+                  "with --ca DIR",
+                  key));
+}
+
+std::vector<std::string> down_ring_nodes(const api::NodeList& answer) {
+  std::vector<std::string> down;
+  for (const api::RegisteredNode& node : answer.nodes) {
+    if (node.weight > 0 && node.state != "departed" && node.up == false && node.maintenance != true)
+      down.push_back(node.name);
+  }
+  std::ranges::sort(down);
+  return down;
+}
+
+std::string replacement_advice(const std::vector<std::string>& down, const std::string& new_node) {
+  std::string text;
+  for (const std::string& name : down)
+    text += fmt::format(
+        "      node {} is down. If it has failed permanently, and {} replaces it:\n"
+        "      predastore node replace {} --with {} --dead\n",
+        name, new_node, shell_word(name), shell_word(new_node));
+  if (!down.empty()) text += fmt::format("      otherwise, to add {} to the ring:\n", new_node);
+  return text;
+}
 
 void add_node_add_command(Command& node) {
   ClusterCommand add{node, "add", "Add a node, and generate its files"};

@@ -31,7 +31,6 @@
 #include "procedures/host_check.h"
 #include "procedures/join/join.h"
 #include "procedures/join/join_token.h"
-#include "procedures/keys/stored_keys.h"
 #include "procedures/pool_options.h"
 #include "procedures/recovery/adopt_drives.h"
 #include "shard/drives/drive_handover.h"
@@ -136,7 +135,7 @@ Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTok
   });
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
-  PREDA_TRY(auto authority, procedures::load_authority(authority_of(like, options.ca_directory)));
+  PREDA_TRY(auto authority, load_issuing_authority(authority_of(like, options.ca_directory)));
   PREDA_TRY(const std::string trusted, node::load_text(like.ca_file));
   if (crypto::split_certificates(trusted).size() > 1)
     return make_error(ErrorCode::Conflict,
@@ -161,8 +160,7 @@ Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTok
 // token opens them.
 Result<void> add_identity(const node::Config& like, const procedures::JoinToken& token,
                           const NodeTokenOptions& options, api::PutNode& body) {
-  PREDA_TRY(const auto authority,
-            procedures::load_authority(authority_of(like, options.ca_directory)));
+  PREDA_TRY(const auto authority, load_issuing_authority(authority_of(like, options.ca_directory)));
   PREDA_TRY(const auto own, authority.issue(token.node.id, {options.address.host, "localhost"}));
   PREDA_TRY(const std::string sealed, crypto::seal(token.seal_key, own.cert_pem + own.key_pem));
   PREDA_TRY(const crypto::Holder holder, crypto::holder_of(token.certificate.cert_pem));
@@ -385,6 +383,18 @@ bool is_taken_in(const procedures::JoinToken& token) {
   return token.is_rs_automatic && token.peers.size() < cluster::kAutomaticNodes;
 }
 
+// Only for advice, so a failure counts as no node.
+std::vector<std::string> fetch_down_nodes(const std::string& config_file,
+                                          const procedures::JoinToken& token) {
+  auto config = config_of_cluster(config_file, {});
+  if (!config) return {};
+  config->nodes = token.peers;
+  ProductionHost host{1};
+  const auto answer = call_admin(host, *config, api::kListNodes);
+  if (!answer || answer->status >= 400) return {};
+  return down_ring_nodes(decode_response<api::NodeList>(answer->body));
+}
+
 int start_joined_node(const procedures::JoinToken& token, const std::string& directory,
                       bool is_started) {
   const std::string config = directory + "/predastore.toml";
@@ -394,11 +404,17 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
   if (token.has_https)
     fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);
+  const std::vector<std::string> down = fetch_down_nodes(config, token);
   PREDA_CHECK_EXIT(kExitFailed, start_node(config, is_started));
   if (is_taken_in(token)) {
     fmt::print(
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
         config == procedures::kInstalledConfig ? "" : " --config " + shell_word(config));
+    for (const std::string& name : down)
+      fmt::print(
+          "node {} is down. If it has failed permanently, run as an operator when {} is in the "
+          "ring:\n      predastore node rm {} --dead\n",
+          name, token.node.name, shell_word(name));
   } else {
     // The token does not show which of its peers have joined.
     const auto voters = std::ranges::count_if(token.peers, &node::NodeEntry::has_meta);
@@ -408,9 +424,9 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
         "      an operator certificate (PREDASTORE_OPERATOR):\n"
-        "      predastore ring assign {}\n"
+        "{}      predastore ring assign {}\n"
         "      predastore ring apply --sum SUM\n",
-        shell_word(token.node.name));
+        replacement_advice(down, token.node.name), shell_word(token.node.name));
   }
   return kExitOk;
 }

@@ -188,8 +188,8 @@ int run_restore(RestoreArguments parsed) {
     if (!text)
       return fail(kExitNotFound,
                   text.error().detail +
-                      ". On a new machine, run `predastore recover DRIVE...`, or restore a backup "
-                      "with --secret-file and --host");
+                      ". On a new machine, run `predastore node adopt DRIVE...`, or restore a "
+                      "backup with --secret-file and --host");
     node::ConfigCheck check = node::check_config(*text, parsed.config_file);
     if (!check.config) {
       fmt::print(stderr, "{}\n", check.report(parsed.config_file));

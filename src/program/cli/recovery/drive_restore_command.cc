@@ -159,6 +159,7 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
     if (!options.are_sources_shown) fmt::print("dry run: nothing was changed\n");
     return kExitOk;
   }
+  print_voter_change(config);
   if (!options.is_confirmed)
     return fail(kExitUsage,
                 "nothing was changed. A restore loses the changes after the recovery point; to "

@@ -87,6 +87,10 @@ Result<RecoveryPlan> inspect_metadata(const node::Config& config, const Recovery
   PREDA_TRY(const std::string loss, count_keys_and_loss(*plan, sources, config, options));
   print_field("would be lost", loss);
   print_field("step", describe_step(*plan));
+  // The step itself reports this with its result.
+  const bool founds_group =
+      plan->step == RecoveryStep::recover || plan->step == RecoveryStep::restore;
+  if (founds_group && !options.is_confirmed) print_voter_change(config);
   return plan;
 }
 

@@ -34,6 +34,7 @@ int recover_replica(const node::Config& config, RecoveryOptions options) {
                             "--from-drives` the journal. To lose the newer changes instead, add "
                             "--accept-loss",
                             newer));
+  print_voter_change(config);
   if (!options.is_confirmed)
     return fail(kExitUsage,
                 "recovery creates a new Raft group from this node's replica. Changes that this "

@@ -5,8 +5,11 @@
 #include <cstdio>
 #include <set>
 
+#include "base/shell_word.h"
+#include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/terminal.h"
+#include "cluster/members/members_file.h"
 
 namespace predastore::cli {
 namespace {
@@ -49,6 +52,27 @@ void print_sources(const journal::Sources& sources) {
   for (const std::string& warning : scan.warnings) print_field("warning", warning);
   if (!scan.warnings.empty())
     print_field("warning", "the missing drives may have later parts of the journal");
+}
+
+void print_voter_change(const node::Config& config) {
+  // The configuration of an early node does not list the later ones.
+  const auto stored = node::load_text(config.path + ".members");
+  const std::string text = stored ? *stored : "";
+  const auto known = cluster::decode_known_members(as_bytes(text));
+  std::vector<node::NodeEntry> others =
+      known && known->cluster == config.cluster_id ? known->nodes : config.nodes;
+  std::erase_if(others, [&config](const auto& each) { return each.id == config.node_id; });
+  if (others.empty()) return;
+  const bool is_pair = others.size() == 1;
+  print_field(
+      "voters",
+      fmt::format("node {} becomes the only voter. {} as a learner, which has a copy of "
+                  "the metadata but no vote, and votes automatically when three nodes run. "
+                  "For two voters, which must then both run, use `predastore meta promote "
+                  "{}` after the start",
+                  config.node_name,
+                  is_pair ? "Node " + others.front().name + " returns" : "A second node returns",
+                  is_pair ? shell_word(others.front().name) : "NODE"));
 }
 
 void print_set_aside(const std::vector<std::string>& paths) {

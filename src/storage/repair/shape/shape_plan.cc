@@ -113,6 +113,13 @@ Result<void> replace(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& 
     PREDA_CHECK(check_dead(facts, wish.node));
   }
   const RingRecord& ring = facts.topology.ring;
+  if (names(ring, wish.node) && names(ring, wish.with))
+    return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("node {} is already in the ring. To move the data to the nodes of the ring, "
+                    "run `predastore node {} {}{}`",
+                    new_name, wish.is_dead ? "rm" : "drain", old_name,
+                    wish.is_dead ? " --dead" : ""));
   if (names(ring, wish.node)) {
     PREDA_TRY(plan.change.ring, with_replaced(ring, wish.node, wish.with));
   } else {
