@@ -136,7 +136,7 @@ class FourNodes(AdviceTest):
         for number in (4, 3, 2):
             self.create_token(number)
         for number in (2, 3, 4):
-            self.join(number)
+            self.assertIn("Only for a later one", self.join(number))
         machines.start(4)
         self.wait_until_up(4)
         machines.start(2, 3)

@@ -378,21 +378,31 @@ Result<void> join(const procedures::JoinToken& token, const std::string& directo
   return procedures::join_cluster(host_files(), site, plan);
 }
 
-// The first nodes of a cluster whose scheme nobody chose need no operator.
-bool is_taken_in(const procedures::JoinToken& token) {
-  return token.is_rs_automatic && token.peers.size() < cluster::kAutomaticNodes;
-}
+// What the advice after a join depends on.
+struct RingOutlook {
+  std::size_t other_nodes = 0;  // including those that only have a token
+  std::size_t ring_nodes = 0;
+  std::vector<std::string> down{};
+};
 
-// Only for advice, so a failure counts as no node.
-std::vector<std::string> fetch_down_nodes(const std::string& config_file,
-                                          const procedures::JoinToken& token) {
+// If no node responds, the token gives an estimate.
+RingOutlook fetch_outlook(const std::string& config_file, const procedures::JoinToken& token) {
+  const auto voters = std::ranges::count_if(token.peers, &node::NodeEntry::has_meta);
+  RingOutlook estimate{token.peers.size(), static_cast<std::size_t>(voters)};
   auto config = config_of_cluster(config_file, {});
-  if (!config) return {};
+  if (!config) return estimate;
   config->nodes = token.peers;
   ProductionHost host{1};
   const auto answer = call_admin(host, *config, api::kListNodes);
-  if (!answer || answer->status >= 400) return {};
-  return down_ring_nodes(decode_response<api::NodeList>(answer->body));
+  if (!answer || answer->status >= 400) return estimate;
+  const auto list = decode_response<api::NodeList>(answer->body);
+  RingOutlook outlook{.down = down_ring_nodes(list)};
+  for (const api::RegisteredNode& node : list.nodes) {
+    if (node.state == "departed" || node.name == token.node.name) continue;
+    ++outlook.other_nodes;
+    if (node.weight > 0) ++outlook.ring_nodes;
+  }
+  return outlook;
 }
 
 int start_joined_node(const procedures::JoinToken& token, const std::string& directory,
@@ -404,29 +414,29 @@ int start_joined_node(const procedures::JoinToken& token, const std::string& dir
   if (token.has_https)
     fmt::print("the other nodes serve S3 over HTTPS: set s3.tls_certificate and s3.tls_key in {}\n",
                config);
-  const std::vector<std::string> down = fetch_down_nodes(config, token);
+  const RingOutlook outlook = fetch_outlook(config, token);
   PREDA_CHECK_EXIT(kExitFailed, start_node(config, is_started));
-  if (is_taken_in(token)) {
+  // The first nodes of a cluster with an automatic scheme need no operator.
+  if (token.is_rs_automatic && outlook.other_nodes < cluster::kAutomaticNodes) {
     fmt::print(
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
         config == procedures::kInstalledConfig ? "" : " --config " + shell_word(config));
-    for (const std::string& name : down)
+    for (const std::string& name : outlook.down)
       fmt::print(
           "node {} is down. If it has failed permanently, run as an operator when {} is in the "
           "ring:\n      predastore node rm {} --dead\n",
           name, token.node.name, shell_word(name));
   } else {
-    // The token does not show which of its peers have joined.
-    const auto voters = std::ranges::count_if(token.peers, &node::NodeEntry::has_meta);
-    if (token.is_rs_automatic && static_cast<std::size_t>(voters) < cluster::kAutomaticNodes)
+    if (token.is_rs_automatic && outlook.ring_nodes < cluster::kAutomaticNodes)
       fmt::print(
-          "the first three running nodes receive data automatically. Only for a later one:\n");
+          "the first three running nodes, in the order of their joins, receive data "
+          "automatically. Only for a later one:\n");
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
         "      an operator certificate (PREDASTORE_OPERATOR):\n"
         "{}      predastore ring assign {}\n"
         "      predastore ring apply --sum SUM\n",
-        replacement_advice(down, token.node.name), shell_word(token.node.name));
+        replacement_advice(outlook.down, token.node.name), shell_word(token.node.name));
   }
   return kExitOk;
 }

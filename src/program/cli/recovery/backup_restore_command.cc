@@ -150,6 +150,7 @@ Result<void> restore_backup(const RestoreArguments& parsed,
   const std::uint64_t last_history = is_own ? compare_backup(host, config, checked.head) : 0;
   fmt::print("{}: {}\n", parsed.file, summary_of(checked));
   PREDA_TRY(const kms::Keyring keys, find_backup_keys(parsed, config, checked.keys));
+  if (is_own) print_voter_change(config);
   if (parsed.is_dry_run || !parsed.is_confirmed) return {};
   if (!is_own)
     return make_error(ErrorCode::InvalidArgument, "the backup belongs to another cluster");
