@@ -150,6 +150,7 @@ Result<void> restore_backup(const RestoreArguments& parsed,
   const std::uint64_t last_history = is_own ? compare_backup(host, config, checked.head) : 0;
   fmt::print("{}: {}\n", parsed.file, summary_of(checked));
   PREDA_TRY(const kms::Keyring keys, find_backup_keys(parsed, config, checked.keys));
+  if (is_own) print_voter_change(config);
   if (parsed.is_dry_run || !parsed.is_confirmed) return {};
   if (!is_own)
     return make_error(ErrorCode::InvalidArgument, "the backup belongs to another cluster");
@@ -188,8 +189,8 @@ int run_restore(RestoreArguments parsed) {
     if (!text)
       return fail(kExitNotFound,
                   text.error().detail +
-                      ". On a new machine, run `predastore recover DRIVE...`, or restore a backup "
-                      "with --secret-file and --host");
+                      ". On a new machine, run `predastore node adopt DRIVE...`, or restore a "
+                      "backup with --secret-file and --host");
     node::ConfigCheck check = node::check_config(*text, parsed.config_file);
     if (!check.config) {
       fmt::print(stderr, "{}\n", check.report(parsed.config_file));
