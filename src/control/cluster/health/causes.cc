@@ -57,6 +57,10 @@ bool follows_failed_drive(const Case& it) {
   if (it.is_on_node() && !it.drive.place.empty() && it.effect.subject.drive == it.drive.place)
     return true;
   if (it.is({"metadata_copies", "metadata_disk", "metadata_displaced"})) return it.is_on_node();
+  // Each drive has a copy of the key files. These warnings name a file, and no drive.
+  if (it.is({"key_missing", "secret_sealing"}))
+    return it.is_on_node() && it.effect.is_warning() && !it.drive.place.empty() &&
+           it.effect.text.find(it.drive.place + "/") != std::string::npos;
   if (it.is({"no_quorum"})) return it.report.nodes.size() == 1;
   if (!it.is_in(it.drive.pool)) return false;
   // A drive that did not open may itself lack only space.
