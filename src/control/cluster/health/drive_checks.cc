@@ -24,9 +24,9 @@ constexpr const char* kReplaceStep =
     "{1}` there, and replace the drive. Without a spare disk, run `predastore drive rm {1} --node "
     "{0}`.";
 constexpr const char* kNeededDriveStep =
-    "Mount or reconnect the disk, restart the node, and keep the affected objects. Only if the "
-    "disk is destroyed, mount an empty disk at the same path, run `chown predastore: {1}` there, "
-    "and replace the drive. The status then reports what is lost.";
+    "Keep the affected objects. If the disk can be mounted or reconnected, do that and restart the "
+    "node. Only if the disk is destroyed, mount an empty disk at the same path, run `chown "
+    "predastore: {1}` there, and replace the drive. The status then reports what is lost.";
 // These commands must run on the node's own machine, so they stand only in the text.
 constexpr const char* kDataDiskStep =
     "This disk also holds the data directory, so it cannot be unmounted while the node runs. After "
