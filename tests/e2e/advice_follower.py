@@ -5,10 +5,12 @@ own commands. It skips each sentence whose condition the scenario has not declar
 the others it takes the commands, and the acts in `ACTS`.
 """
 
+import contextlib
 import dataclasses
 import functools
 import os
 import re
+import subprocess
 from collections.abc import Callable, Collection, Iterator
 
 import harness
@@ -17,17 +19,20 @@ from service_machines import DATA, Machine, Site
 
 SCREEN_LINES = 40
 PROGRAM = r"(?:predastore|systemctl|journalctl|chown|export) "
-CONDITION = re.compile(r"(?i)(?:only )?if (.+?)[,:](?: |$)|((?:after|without|to) .+?)[,:](?: |$)")
+CONDITION = re.compile(
+    r"(?i)(?:only )?if (.+?)[,:](?: |$)|((?:after|with|without|to|a node that) .+?)[,:](?: |$)")
+# Without such a word before it, a sentence only mentions a command.
+IMPERATIVE = re.compile(r"(?i)\b(run|check|revoke)\b")
 # These words of a `next` step stand for the command below it.
 THE_COMMAND = r"run the command|replace the drive|add it as a drive|^Start the node"
 LATER = "when the node runs"
 # The words that the follower understands, by the name of its method.
 ACTS = {
-    "named_command": rf"(?<!until )`{PROGRAM}[^`]*`",
+    "named_command": rf"`{PROGRAM}[^`]*(?<!--help)`",
     "add_option": r"(?:[Aa]dd|pass|repeat (?:this|the) command with) --[\w-]+(?: [A-Z]+\b)?",
     "repeat": r"repeat the command",
     "the_command": THE_COMMAND,
-    "service": r"\b(?i:start|stop|restart) (?:the service|(?:the|this|one) node)\b",
+    "service": r"(?<!cannot )\b(?i:start|stop|restart) (?:the service|(?:the|this|one) node)\b",
     "mount_empty_disk": r"[Mm]ount an empty (?:disk|one)",
     "mount_data_disks": r"[Mm]ount (?:its|the) data disks",
     "change_machine": r"on the node where `cluster init` ran|as an operator",
@@ -35,6 +40,11 @@ ACTS = {
 }
 # Their output is a report, and contains no advice.
 READ_ONLY = re.compile(r"journalctl|predastore (status|\w+ (ls|status|lost))\b")
+REPEATABLE = re.compile(r"systemctl|chown|predastore recover")
+
+
+class Failed(Exception):
+    """A command has failed, so the remaining steps of its text are pointless."""
 
 
 @dataclasses.dataclass
@@ -52,8 +62,9 @@ class Advice:
 
 def sentences(text: str) -> Iterator[str]:
     """A command on a separate line continues a sentence that ends with a colon."""
-    text = re.sub(rf"(?m)^(next: | +)({PROGRAM}.*)", r"\1`\2`", text)
-    text = re.sub(r"(?<=[:`])\n +(?=`)", " ", text)
+    text = re.sub(rf"(?m)^(next: | +)({PROGRAM}.*)", r"\1run `\2`", text)
+    text = re.sub(r"(?<=[:`])\n +(?=run `)", " ", text)
+    text = re.sub(r"(?m)^(next: .*\w)\n(?=[a-z]+ )", r"\1 ", text)
     for sentence in re.split(r"\n|(?<=\w[\w`)])\. |; (?=otherwise)", text):
         yield re.sub(r"^(next:|to do|step) +", "", sentence.strip())
 
@@ -63,7 +74,7 @@ def first_problem(screen: str) -> dict[str, str]:
     block = re.search(r"(?m)^(?:reason|unknown|warning) +(.*)\n((?: .*\n)*)", screen)
     if not block:
         return {}
-    return {"reason": block[1]} | dict(re.findall(r"(?m)^  (\w*) +(.*)", block[2]))
+    return {"reason": block[1]} | dict(re.findall(r"(?m)^  (next|code|) +(\S.*)", block[2]))
 
 
 class Follower:
@@ -125,8 +136,9 @@ class Follower:
                     return
 
     def _follow(self, advice: Advice) -> None:
-        for step in self._plan(advice):
-            step()
+        with contextlib.suppress(Failed):
+            for step in self._plan(advice):
+                step()
 
     # ---- reading ----
 
@@ -159,6 +171,9 @@ class Follower:
         steps: list[Callable[[], object]] = []
         for sentence in self._applicable(advice):
             for found in re.finditer(pattern, sentence):
+                is_command = found.lastgroup == "named_command"
+                if is_command and not IMPERATIVE.search(sentence[:found.start()]):
+                    continue
                 place = re.split(r"[,.]| and ", sentence[found.end():])[0]
                 act = getattr(self, f"_{found.lastgroup}")
                 steps.append(functools.partial(act, advice, found[0], place))
@@ -179,7 +194,8 @@ class Follower:
 
     def _add_option(self, advice: Advice, words: str, _: str) -> None:
         option = words[words.index("--"):]
-        if advice.source and option.split()[0] not in advice.source:
+        is_open = advice.source and not self._has_succeeded(advice.reader, advice.source)
+        if is_open and option.split()[0] not in advice.source:
             self._run(advice.reader, f"{advice.source} {option}", advice)
 
     def _repeat(self, advice: Advice, *_: str) -> None:
@@ -244,19 +260,30 @@ class Follower:
             self._note(f"{machine.name}# {command}")
             machine.variables.update([command.split()[1].split("=")])
             return
-        if command.startswith("predastore") and (machine.name, command) in self._done:
-            return  # Two texts have named it.
+        if self._has_succeeded(machine, command):  # Two texts have named it.
+            return
         done = wait_for(f"a leader serves `{command}`", lambda: machine.run(command),
-                        until=lambda done: done.returncode != EXIT_UNREACHABLE
-                        and not (done.returncode and ELECTION_ERROR.search(done.stdout)))
+                        until=lambda done: not self._is_election(machine, done))
         self._note(f"{machine.name}# {command}\n{done.stdout}")
         if READ_ONLY.match(command):
             return
         self.commands.append(command)
-        if done.returncode == 0 and "nothing was changed" not in done.stdout:
+        if done.returncode == 0 and not REPEATABLE.match(command):
             self._done.add((machine.name, command))
         subject = advice.subject if "--node " in command else machine
         self._follow(Advice(done.stdout, machine, subject, source=command))
+        if done.returncode != 0 and not self._has_succeeded(machine, command):
+            raise Failed
+
+    def _has_succeeded(self, machine: Machine, command: str) -> bool:
+        """Possibly with further options."""
+        return any(name == machine.name and each.startswith(command) for name, each in self._done)
+
+    def _is_election(self, machine: Machine, done: subprocess.CompletedProcess[str]) -> bool:
+        """A loaded test machine causes elections at any time."""
+        if done.returncode == EXIT_UNREACHABLE:
+            return machine.service.is_running and "Connection refused" not in done.stdout
+        return done.returncode != 0 and bool(ELECTION_ERROR.search(done.stdout))
 
     def _note(self, text: str) -> None:
         harness.log(text)

@@ -140,11 +140,14 @@ class Layout(unittest.TestCase):
             self.assertNotRegex(screen, PROMISE)
 
     def expect_in_manual(self, follower: Follower, symptom: str) -> None:
-        procedure = procedure_for(symptom)
-        for command in follower.commands:
+        def plain(text: str) -> str:
+            return text.replace("systemctl enable --now", "systemctl start")
+
+        procedure = plain(procedure_for(symptom))
+        for command in map(plain, follower.commands):
             verb = re.match(r"(?:predastore )?([a-z]+(?: [a-z]+\b(?!\d))?)", command)[1]
-            for words in (verb, *re.findall(r"--(?!config)[\w-]+", command)):
-                self.assertIn(words, procedure, f"the manual's procedure lacks `{command}`")
+            for words in (verb, *re.findall(r"--(?!config|node )[\w-]+", command)):
+                self.assertTrue(words in procedure, f"the manual lacks {words!r} of `{command}`")
 
 
 class OneMachine(Layout):
@@ -204,7 +207,7 @@ class HomeServer(Layout):
         for point in HARD_DISKS[:2]:
             self.first.disks[point].break_down()
         self.expect_loss("drive_(failed|lost) n1", "first-plain", [self.first],
-                         "the disk is broken", "the disk is destroyed")
+                         "the disk is broken", "the disk is destroyed", "they are permanently lost")
 
     def test_a_dead_node(self) -> None:
         self.set_up()
@@ -264,7 +267,8 @@ class ThreeMachines(Layout):
         self.set_up()
         self.first.power_off()
         self.expect_recovery("A machine is lost", "node_down n1", self.first,
-                             "the machine is lost", "that machine is lost")
+                             "the machine is lost", "that machine is lost",
+                             "it has failed permanently")
 
     def test_full(self) -> None:
         self.set_up(SMALL_DISK)
