@@ -39,7 +39,7 @@ ACTS = {
     "wait_for_node": rf"{LATER}|when the node is up",
 }
 # Their output is a report, and contains no advice.
-READ_ONLY = re.compile(r"journalctl|predastore (status|\w+ (ls|status|lost))\b")
+READ_ONLY = re.compile(r"journalctl|predastore (status|\w+ (ls|status|lost|wait))\b")
 REPEATABLE = re.compile(r"systemctl|chown|predastore recover")
 
 

@@ -22,8 +22,9 @@ constexpr Advice kNodeDown{
     "start predastore", false, "systemctl"};
 constexpr Advice kRebuiltNodeDown{
     "node_down",
-    "Start the node on its machine. If the disk of its data directory has failed, first mount an "
-    "empty disk there. If the machine is lost, run `predastore node rm {0} --dead`.",
+    "Start the node on its machine. If the disk of its data directory has failed, first stop the "
+    "service and mount an empty disk there. If the machine is lost, run `predastore node rm {0} "
+    "--dead`.",
     "start predastore", false, "systemctl"};
 constexpr Advice kNeededNodeDown{
     "node_down",
@@ -33,8 +34,8 @@ constexpr Advice kNeededNodeDown{
 constexpr Advice kNodeDownWithoutQuorum{
     "node_down",
     "Start the node on its machine, and check the network. If the disk of its data directory has "
-    "failed, first mount an empty disk there. If most voters are lost permanently, run `systemctl "
-    "stop predastore` and `predastore recover` on a remaining machine.",
+    "failed, first stop the service and mount an empty disk there. If most voters are lost "
+    "permanently, run `systemctl stop predastore` and `predastore recover` on a remaining machine.",
     "start predastore", false, "systemctl"};
 constexpr Advice kNodeUnused{
     "node_unused", "Join or start the node, or remove it if it is not needed.", "node ls"};

@@ -323,8 +323,8 @@ api::Problem problem_of_silence(const std::string& reason) {
           .text = reason,
           .next_step =
               "Start the node on its machine, and read `journalctl -u predastore` if that fails. "
-              "If the disk of its data directory has failed, first mount an empty disk there. If "
-              "the node is running, check its admin port and --config.",
+              "If the disk of its data directory has failed, first stop the service and mount an "
+              "empty disk there. If the node is running, check its admin port and --config.",
           .command = "systemctl start predastore",
           .resource = "cluster"};
 }
