@@ -8,7 +8,6 @@ the others it takes the commands, and the acts in `ACTS`.
 import contextlib
 import dataclasses
 import functools
-import os
 import re
 import subprocess
 from collections.abc import Callable, Collection, Iterator
@@ -38,8 +37,8 @@ ACTS = {
     "change_machine": r"on the node where `cluster init` ran|as an operator",
     "wait_for_node": rf"{LATER}|when the node is up",
 }
-# Their output is a report, and contains no advice.
-READ_ONLY = re.compile(r"journalctl|predastore (status|\w+ (ls|status|lost|wait))\b")
+POLLED = re.compile(r"journalctl|predastore status")  # The follower reads these in any case.
+READ_ONLY = re.compile(r"predastore \w+ (ls|status|lost|wait)\b")  # Their output is no advice.
 REPEATABLE = re.compile(r"systemctl|chown|predastore recover")
 
 
@@ -105,7 +104,7 @@ class Follower:
                 self._follow_journals()
             return current
 
-        return wait_for("the advice leads to its goal", step, float(os.environ.get("ADV_T", 180)), until=is_done)
+        return wait_for("the advice leads to its goal", step, until=is_done)
 
     # ---- sources of advice ----
 
@@ -253,8 +252,10 @@ class Follower:
         return re.sub(placeholder, lambda found: values[found[0]](), command)
 
     def _run(self, machine: Machine, command: str, advice: Advice) -> None:
-        if not machine.is_on or command.startswith("journalctl"):  # The follower reads it anyway.
+        if not machine.is_on or POLLED.match(command):
             return
+        if command.startswith("systemctl start") and machine.service.is_running:
+            return  # A loaded node can seem to be down.
         command = self._fill_in(command, machine)
         if command.startswith("export "):
             self._note(f"{machine.name}# {command}")

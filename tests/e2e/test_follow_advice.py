@@ -129,7 +129,8 @@ class Layout(unittest.TestCase):
             return False
         return True
 
-    def expect_loss(self, cause: str, report: str, victims: list[Machine], *facts: str) -> None:
+    def expect_loss(self, symptom: str, cause: str, report: str, victims: list[Machine],
+                    *facts: str) -> None:
         follower = Follower(self.site, victims, facts)
         wait_for("the last fault shows", follower.look, until=lambda s: not re.search(PROMISE, s))
         follower.screens.clear()
@@ -138,6 +139,7 @@ class Layout(unittest.TestCase):
         follower.look()
         for screen in follower.screens:
             self.assertNotRegex(screen, PROMISE)
+        self.expect_in_manual(follower, symptom)
 
     def expect_in_manual(self, follower: Follower, symptom: str) -> None:
         def plain(text: str) -> str:
@@ -147,7 +149,7 @@ class Layout(unittest.TestCase):
         for command in map(plain, follower.commands):
             verb = re.match(r"(?:predastore )?([a-z]+(?: [a-z]+\b(?!\d))?)", command)[1]
             for words in (verb, *re.findall(r"--(?!config|node )[\w-]+", command)):
-                self.assertTrue(words in procedure, f"the manual lacks {words!r} of `{command}`")
+                self.assertTrue(words in procedure, f"the manual lacks {words!r}: {command}")
 
 
 class OneMachine(Layout):
@@ -160,8 +162,10 @@ class OneMachine(Layout):
     def test_a_dead_disk_is_a_loss(self) -> None:
         self.set_up()
         self.first.disks[DATA].break_down()
-        self.expect_loss("node_down", "the data on them is lost", [self.first],
-                         "the disk of its data directory has failed", "most of them have lost their metadata")
+        self.expect_loss("The metadata or its quorum is lost", "node_down",
+                         "the data on them is lost", [self.first],
+                         "the disk of its data directory has failed",
+                         "most of them have lost their metadata")
 
     def test_a_dead_node(self) -> None:
         self.set_up()
@@ -206,8 +210,8 @@ class HomeServer(Layout):
         self.set_up()
         for point in HARD_DISKS[:2]:
             self.first.disks[point].break_down()
-        self.expect_loss("drive_(failed|lost) n1", "first-plain", [self.first],
-                         "the disk is broken", "the disk is destroyed", "they are permanently lost")
+        self.expect_loss("A drive has failed", "drive_(failed|lost) n1", "first-plain",
+                         [self.first], "the disk is broken", "the disk is destroyed")
 
     def test_a_dead_node(self) -> None:
         self.set_up()
@@ -259,8 +263,8 @@ class ThreeMachines(Layout):
         victims = [self.second, self.third]
         for machine in victims:
             machine.disks[DATA].break_down()
-        self.expect_loss("node_down n[23]", "first-plain", victims,
-                         "the disk of its data directory has failed",
+        self.expect_loss("The metadata or its quorum is lost", "node_down n[23]", "first-plain",
+                         victims, "the disk of its data directory has failed",
                          "most of them have lost their metadata")
 
     def test_a_dead_node_that_had_the_ca_key(self) -> None:
