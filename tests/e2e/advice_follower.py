@@ -19,7 +19,7 @@ from service_machines import DATA, Machine, Site
 SCREEN_LINES = 40
 PROGRAM = r"(?:predastore|systemctl|journalctl|chown|export) "
 CONDITION = re.compile(
-    r"(?i)(?:only )?if (.+?)[,:](?: |$)|((?:after|with|without|to|a node that) .+?)[,:](?: |$)")
+    r"(?i)(?:only )?if (.+?)[,:](?: |$)|((?:after|for|with|without|to|a node that) .+?)[,:](?: |$)")
 # Without such a word before it, a sentence only mentions a command.
 IMPERATIVE = re.compile(r"(?i)\b(run|check|revoke)\b")
 # These words of a `next` step stand for the command below it.
