@@ -32,10 +32,10 @@ constexpr FailureAdvice kReplaceDrive{
     "drive replace {1} --node {0}"};
 // The next commands are right only in one case or on one machine, so they stand in the text.
 constexpr FailureAdvice kKeepDrive{
-    "Mount or reconnect the failed drives, restart their nodes, and keep the affected objects. "
-    "Only if the disk is destroyed, mount an empty disk at the same path, and run `chown "
-    "predastore: {1}` and `predastore drive replace {1} --node {0}` there. The status then reports "
-    "what is lost."};
+    "Keep the affected objects. If the failed drives can be mounted or reconnected, do that and "
+    "restart their nodes. Only if the disk is destroyed, mount an empty disk at the same path, and "
+    "run `chown predastore: {1}` and `predastore drive replace {1} --node {0}` there. The status "
+    "then reports what is lost."};
 constexpr FailureAdvice kReplaceDataDisk{
     "This disk also holds the data directory, so it cannot be unmounted while the node runs. After "
     "a cable or controller fault, restart node {0}. If the disk is broken, run `systemctl stop "
