@@ -140,7 +140,7 @@ TEST(Status, two_partitioned_disks_give_the_metadata_no_quorum_without_one) {
   report.nodes[0].is_self = true;
   report.rs = RsConfig{2, 2};
   report.shards_on_one_node = 4;
-  report.copies.drives_to_spare = 2;
+  report.copies.drives_to_spare = 1;
   for (const std::uint64_t disk : {1U, 1U, 2U, 2U})
     report.nodes[0].drives.emplace_back().status.disk = disk;
   EXPECT_EQ(status_body(report, judge(report)).file_system_failures_left, 0U);

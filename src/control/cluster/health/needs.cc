@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/text.h"
 #include "cluster/health/pool_report.h"
@@ -45,6 +46,11 @@ std::optional<int> zone_limit_of(const ClusterReport& report, const Spread& spre
   if (!report.state || !has_zones(report) || spread.shards_on_one_node > 1) return std::nullopt;
   const auto ring = ring::Ring::make(report.state->ring);
   if (!ring || !ring->has_shared_zones()) return std::nullopt;
+  // The ring of a pool follows a change of zones with a delay.
+  const auto has_new_zone = [&report](const NodeReport& node) {
+    return !node.zone.empty() && node.zone != zone_of(report, node);
+  };
+  if (report.pool && std::ranges::any_of(report.nodes, has_new_zone)) return std::nullopt;
   return static_cast<int>(ring::zone_limit(ring->drives(), spread.rs));
 }
 
@@ -194,11 +200,29 @@ bool may_promote_second_voter(const ClusterReport& report) {
          std::ranges::count_if(report.nodes, &NodeReport::is_up) >= 3;
 }
 
+struct CopyCounts {
+  bool are_wanted = false;
+  int passive = 0;  // that are in sync
+  int spare = 0;    // drives that may fail; both the copies and their witnesses limit it
+};
+
+CopyCounts count_copies(const ClusterReport& report, const NodeReport& node) {
+  CopyCounts counts;
+  if (node.is_self)
+    counts = {report.copies.wanted > 1, static_cast<int>(report.copies.whole) - 1,
+              static_cast<int>(report.copies.drives_to_spare)};
+  else if (node.own)
+    counts = {node.own->copies_problem.has_value(),
+              static_cast<int>(node.own->metadata_copy_drives.size()),
+              static_cast<int>(node.own->metadata_drives_to_spare)};
+  counts.are_wanted = counts.are_wanted || counts.passive > 0 || counts.spare > 0;
+  return counts;
+}
+
 // How many drives the node can lose without losing the metadata, if it is the only voter.
 int copies_to_spare(const ClusterReport& report, const NodeReport& node) {
   if (!node.is_voter || std::ranges::count_if(report.nodes, &NodeReport::is_voter) != 1) return 0;
-  if (node.is_self) return static_cast<int>(report.copies.drives_to_spare);
-  return node.own ? static_cast<int>(node.own->metadata_drives_to_spare) : 0;
+  return count_copies(report, node).spare;
 }
 
 std::vector<std::size_t> find_listed(const Layout& layout, const NodeReport& node,
@@ -212,24 +236,46 @@ std::vector<std::size_t> find_listed(const Layout& layout, const NodeReport& nod
   return drives;
 }
 
-// A start needs one copy, and a majority of all drives, which record the newest one.
-void add_copy_needs(const NodeReport& node, int spare, const Layout& layout,
-                    std::vector<Need>& needs) {
-  Need witnesses{NeedKind::metadata_copies};
+// The drives of the node, or those in one pool.
+std::vector<Holder> drives_of(const NodeReport& node, const Layout& layout,
+                              std::optional<Pool> pool) {
+  std::vector<Holder> holders;
   for (std::size_t i = 0; i < layout.drives.size(); ++i) {
-    if (layout.drives[i].node == node.id) witnesses.holders.push_back({node.id, i});
+    const Layout::Drive& drive = layout.drives[i];
+    if (drive.node == node.id && (!pool || pool == drive.pool)) holders.push_back({node.id, i});
   }
-  witnesses.spare = std::max(1, (static_cast<int>(witnesses.holders.size()) - 1) / 2);
+  return holders;
+}
+
+// A node with copies needs a majority of the witnesses, which record the newest copy. These are all
+// its drives, or those in the pool of the copies. A failed drive remains a witness.
+void add_witness_needs(const NodeReport& node, const CopyCounts& copies, const Layout& layout,
+                       std::vector<Need>& needs) {
+  std::set<std::optional<Pool>> groups{std::nullopt};
+  for (const std::size_t i : find_listed(layout, node, &SelfReport::metadata_copy_drives))
+    groups.insert(layout.drives[i].pool);
+  for (const std::optional<Pool>& pool : groups) {
+    Need need{NeedKind::metadata_copies, copies.spare, drives_of(node, layout, pool)};
+    const auto all = pool ? std::ranges::count(node.drives, *pool, &shard::DriveInfo::pool)
+                          : std::ssize(node.drives);
+    // If the witnesses limit the reported figure, it is exact.
+    if (copies.spare >= copies.passive)
+      need.spare = std::max(need.spare, static_cast<int>(std::ssize(need.holders) - all / 2 - 1));
+    needs.push_back(std::move(need));
+  }
+}
+
+// A start needs one copy.
+Need one_copy(const NodeReport& node, int spare, const Layout& layout) {
   Need copies{NeedKind::metadata_copies, spare};
   for (const std::size_t i : find_listed(layout, node, &SelfReport::metadata_copy_drives))
     copies.holders.push_back({node.id, i});
   const auto active = find_listed(layout, node, &SelfReport::data_directory_drives);
   if (copies.holders.empty())
-    copies.holders = witnesses.holders;
+    copies.holders = drives_of(node, layout, std::nullopt);
   else if (!active.empty())
     copies.holders.push_back({node.id, active.front()});
-  needs.push_back(std::move(witnesses));
-  needs.push_back(std::move(copies));
+  return copies;
 }
 
 }  // namespace
@@ -276,11 +322,16 @@ std::vector<Need> common_needs(const ClusterReport& report, const Layout& layout
     voters.holders.push_back({node.id});
     if (node.voter_failure.empty() && !node.is_metadata_full) ++voters.spare;
     if (const int spare = copies_to_spare(report, node); spare > 0)
-      add_copy_needs(node, spare, layout, needs);
+      needs.push_back(one_copy(node, spare, layout));
   }
   voters.spare -= votes / 2 + 1;
   // The metadata was read, so it is available, although too few voters are sure to work.
   needs.push_back(voters.spare < 0 ? Need{NeedKind::intact_metadata} : voters);
+  for (const NodeReport& node : report.nodes) {
+    const CopyCounts copies = count_copies(report, node);
+    if (node.is_up && node.is_voter && voters.spare == 0 && copies.are_wanted)
+      add_witness_needs(node, copies, layout, needs);
+  }
   if (may_promote_second_voter(report)) needs.insert(needs.begin(), running);
   const auto has_unqueued_damage = [](const NodeReport& node) {
     return node.heal.reports_waiting > 0;

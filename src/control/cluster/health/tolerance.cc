@@ -96,6 +96,10 @@ Tolerance tolerance(const Layout& layout, std::span<const Need> needs, Domain do
   if (domain < Domain::node) result.except = find_exceptions(layout, needs);
   Units excepted;
   for (const auto& [drive, kind] : result.except) excepted.insert(unit_of(layout, drive, domain));
+  // The data directory may be on another disk than a vital drive, which can be a stand-in.
+  for (std::size_t drive = 0; drive < layout.drives.size(); ++drive) {
+    if (!result.except.contains(drive)) excepted.erase(unit_of(layout, drive, domain));
+  }
   for (const Need& need : needs) {
     if (domain < need.smallest) continue;
     const Losses losses = losses_of(layout, need, domain, excepted);

@@ -143,7 +143,10 @@ class Enumeration {
         return domain == Domain::disk ? layout.drives[i].disk : i;
       };
       for (std::size_t i = 0; i < layout.drives.size(); ++i) units[key(i)].drives.insert(i);
-      for (const std::size_t drive : exceptions()) units.erase(key(drive));
+      const std::set<std::size_t> except = exceptions();
+      std::erase_if(units, [&except](const auto& unit) {
+        return std::ranges::includes(except, unit.second.drives);
+      });
     }
     std::vector<Unit> list;
     list.reserve(units.size());

@@ -400,6 +400,28 @@ TEST(MayFail, standby_copies_protect_only_the_voter_of_two_nodes) {
             "any 1 drive but those with the data directory of n2; no node");
 }
 
+TEST(MayFail, a_voter_with_copies_needs_a_majority_of_its_witnesses) {
+  ClusterReport single = small_cluster(1, 4);
+  single.copies.wanted = single.copies.whole = 2;  // in sync, but without a spare witness
+  EXPECT_EQ(judge(single).tolerances.drive.count, 0);
+  EXPECT_EQ(judge(single).tolerances.drive.limit, NeedKind::metadata_copies);
+
+  ClusterReport two_voters = small_cluster(2, 3);
+  two_voters.rs = {2, 2};
+  two_voters.state->shared_nodes.clear();
+  EXPECT_EQ(judge(two_voters).tolerances.drive.count, 2);
+  two_voters.copies.wanted = two_voters.copies.whole = 3;
+  two_voters.copies.drives_to_spare = 1;
+  EXPECT_EQ(judge(two_voters).tolerances.drive.count, 1);
+}
+
+TEST(MayFail, a_disk_is_not_excepted_for_a_drive_that_stands_in_for_the_system_disk) {
+  ClusterReport report = small_cluster(1, 3);
+  report.nodes[0].drives[0].status.disk = report.nodes[0].drives[1].status.disk = 7;
+  EXPECT_EQ(judge(report).tolerances.drive.count, 1);
+  EXPECT_EQ(judge(report).tolerances.disk.count, 0);
+}
+
 TEST(MayFail, data_directories_are_excluded_while_a_single_voter_may_promote_others) {
   ClusterReport report = three_nodes();
   report.nodes[0].is_self = true;
