@@ -323,9 +323,11 @@ Task<Result<void>> SimFileSystem::sync_directory(std::string path) {
 Task<Result<SpaceInfo>> SimFileSystem::space(std::string path) {
   PREDA_CO_CHECK(mount_->disk.alive(mount_->incarnation));
   PREDA_CO_CHECK(mount_->disk.check_path(path));
-  for (const auto& [directory, separate] : mount_->disk.separate_spaces) {
-    if ((path + "/").starts_with(directory + "/")) co_return separate;
-  }
+  const auto& spaces = mount_->disk.separate_spaces;
+  const auto innermost = std::find_if(spaces.rbegin(), spaces.rend(), [&path](const auto& each) {
+    return (path + "/").starts_with(each.first + "/");
+  });
+  if (innermost != spaces.rend()) co_return innermost->second;
   for (const auto& [drive, size] : mount_->disk.drive_capacities) {
     if (!(path + "/").starts_with(drive + "/")) continue;
     co_return SpaceInfo{size, size - std::min(size, mount_->disk.used_bytes(drive + "/shards"))};

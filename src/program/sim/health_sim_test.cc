@@ -5,7 +5,9 @@
 #include "admin/api/heal.h"
 #include "admin/api/topology.h"
 #include "meta/state/state_machine.h"
+#include "raft/copies/copies.h"
 #include "sim/testing/api_cluster.h"
+#include "sim/testing/drawn_layout.h"
 #include "sim/testing/object_cluster.h"
 #include "sim/testing/seeds.h"
 
@@ -83,45 +85,37 @@ TEST_F(SimulatedHealth, checks_are_unknown_without_a_quorum) {
 class StatusAtItsWord : public SimulatedHealth,
                         public ::testing::WithParamInterface<std::uint64_t> {
  protected:
-  void start_without_pools() {
-    struct Topology {
-      std::size_t nodes;
-      std::uint32_t drives;
-      RsConfig rs;
-    };
-    const auto topologies =
-        std::to_array<Topology>({{4, 2, {2, 1}}, {3, 1, {2, 1}}, {1, 3, {2, 1}}, {5, 1, {3, 2}}});
-    const Topology& topology = topologies.at(GetParam() % topologies.size());
-    tunables_.rs = topology.rs;
-    tunables_.drive_count = topology.drives;
-    start(topology.nodes);
-    create_bucket("data", topology.rs);
-    for (const char* prefix : {"a", "b", "c"}) put_each_form("data", prefix);
-  }
+  using Domain = cluster::Domain;
 
-  void start_with_pools() {
-    struct Topology {
-      std::size_t nodes;
-      std::vector<std::vector<Pool>> drives;
-      RsConfig hdd_rs;
+  // `--gtest_output=json` shows what each seed has destroyed.
+  void TearDown() override { RecordProperty("history", history_); }
+
+  void start_with(const DrawnLayout& layout) {
+    layout_ = layout;
+    note(layout.to_string());
+    tunables_.rs = layout.rs;
+    tunables_.is_installed = true;
+    for (const DrawnLayout::Machine& each : layout.machines)
+      tunables_.drive_pools.push_back(each.pools);
+    const auto make = [this](std::size_t machine, Life& life) {
+      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, cluster_->size(),
+                                           tunables_, layout_.voter_count);
     };
-    const Pool ssd;
-    const Pool hdd = hdd_pool();
-    const std::vector<Topology> topologies{
-        {5, {{ssd, hdd}, {ssd, hdd}, {ssd, hdd}, {hdd}, {hdd}}, {3, 2}},
-        {1, {{ssd, ssd, ssd, hdd, hdd, hdd}}, {2, 1}},
-        {3, {{ssd, hdd, hdd, hdd}, {ssd}, {ssd}}, {2, 1}},
-        {4, {{ssd, hdd}}, {2, 1}}};
-    const Topology& topology = topologies.at(GetParam() % topologies.size());
-    tunables_.rs = {2, 1};
-    tunables_.drive_pools = topology.drives;
-    ASSERT_NO_FATAL_FAILURE(start(topology.nodes));
-    create_bucket("data", tunables_.rs);
-    create_bucket("cold", topology.hdd_rs, hdd);
+    cluster_ = std::make_unique<Cluster>(scheduler_, 52, layout.machines.size(), NetworkOptions{},
+                                         DiskOptions{}, make);
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      layout_.mount(i, cluster_->disk(i));
+      cluster_->start(i);
+    }
+    pass(4s);
+    ASSERT_NO_FATAL_FAILURE(settle());
+    if (!layout.machines.front().zone.empty()) ASSERT_NO_FATAL_FAILURE(assign_zones());
+    create_bucket("data", layout.rs);
+    if (!layout.hdd_rs) return;
+    create_bucket("cold", *layout.hdd_rs, hdd_pool());
     buckets_.emplace_back("cold");
-    const meta::PoolChange overflow{.sets_overflow = true, .overflow = hdd};
+    const meta::PoolChange overflow{.sets_overflow = true, .overflow = hdd_pool()};
     ASSERT_TRUE(run(meta().set_pool(overflow, soon())));
-    for (const std::string& bucket : buckets_) put_each_form(bucket, "a");
   }
 
   void run_rounds(int count) {
@@ -129,9 +123,11 @@ class StatusAtItsWord : public SimulatedHealth,
       if (round % 2 == 1) corrupt_drive();
       for (std::uint64_t left = random_.below(5); left > 0; --left) act();
       destroy_what_may_fail(random_.between(Duration{0s}, Duration{10s}));
+      if (HasFailure()) return;
       end_faults();
       // The moment at which the redundancy seems restored is the most likely to be wrong.
       ASSERT_TRUE(destroy_what_may_fail(5min)) << history_;
+      if (HasFailure()) return;
       end_faults();
     }
   }
@@ -191,7 +187,8 @@ class StatusAtItsWord : public SimulatedHealth,
     EXPECT_TRUE(holds_within(10s, [this] { return codes(gateway_).contains("metadata_disk"); }));
   }
 
-  // Each pool loses as many drives as its own figure allows, all at the same time.
+  // Each pool loses as many drives as its own figure allows, all at the same time. Only their
+  // shards are destroyed, because the figures of two pools do not add up for the metadata.
   void destroy_what_each_pool_allows() {
     admin::api::Status said;
     ASSERT_TRUE(holds_within(5min, [&] {
@@ -210,7 +207,8 @@ class StatusAtItsWord : public SimulatedHealth,
         const auto victim = drives.at(random_.below(drives.size()));
         std::erase(drives, victim);
         note(fmt::format("destroy {} of machine {}", victim.second, victim.first));
-        wipe(victim.first, victim.second);
+        for (const char* part : {"/shards", "/kv"})
+          cluster_->disk(victim.first).wipe(victim.second + part);
       }
     }
     end_faults();
@@ -230,12 +228,7 @@ class StatusAtItsWord : public SimulatedHealth,
       case 1:
         if (machine != gateway_) cut_link(machine, gateway_);
         break;
-      case 2:
-        if (tunables_.drive_pools.empty())
-          fill(machine);
-        else
-          fill_pool(machine, Pool{});
-        break;
+      case 2: layout_.mount(machine, cluster_->disk(machine), Pool{}); break;
       case 3: change_heal("pause"); break;
       case 4: change_heal("start"); break;
       case 5: mute_everything(); break;
@@ -279,7 +272,7 @@ class StatusAtItsWord : public SimulatedHealth,
     cluster_->network().heal();
     end_slowness();
     for (std::size_t i = 0; i < cluster_->size(); ++i) {
-      make_room(i);
+      layout_.mount(i, cluster_->disk(i));
       if (cluster_->life(i) == nullptr) cluster_->start(i);
     }
     ASSERT_TRUE(holds_within(1min, [this] {
@@ -290,38 +283,131 @@ class StatusAtItsWord : public SimulatedHealth,
   // Acts on the first promise of any node. False if there is none within this time.
   bool destroy_what_may_fail(Duration patience) {
     admin::api::Status said;
-    const auto promises = [&] {
+    std::vector<Promise> promises;
+    holds_within(patience, [&] {
       const std::vector<std::size_t> machines = running();
       said = status(machines[random_.below(machines.size())]);
-      return said.failures_left > 0U || (!impaired_ && said.drive_failures_left > 0U);
-    };
-    const bool has_promise = holds_within(patience, promises);
+      promises = promises_of(said.tolerance.value());
+      return !promises.empty();
+    });
     note("may fail: " + said.may_fail);
-    if (!has_promise) return false;
-    const bool are_nodes = said.failures_left > 0U;
-    std::vector<std::size_t> machines = running();
-    if (impaired_) std::erase(machines, *impaired_);
-    for (auto left = (are_nodes ? said.failures_left : said.drive_failures_left).value_or(0);
-         left > 0 && !machines.empty(); --left) {
-      const std::size_t victim = machines[random_.below(machines.size())];
-      std::erase(machines, victim);
-      destroy(victim, are_nodes);
-    }
+    if (promises.empty()) return false;
+    const Promise& promise = promises[random_.below(promises.size())];
+    destroy(choose_victims(promise), promise.domain >= Domain::node);
     const Instant failed_at = scheduler_.now();
     EXPECT_TRUE(do_writes_resume(failed_at + 10s)) << history_;
     end_slowness();
     pass(std::max<Duration>(failed_at + 8s - scheduler_.now(), 0s));  // for restarts
+    if (HasFailure()) return true;
     gateway_ = running().at(0);
     EXPECT_EQ(count_unreadable(), 0U) << history_;
     return true;
   }
 
   SimRandom random_{GetParam()};
+  DrawnLayout layout_;
   std::string history_;
   std::vector<std::string> buckets_{"data"};
   std::optional<std::size_t> impaired_;  // the machine with a VoterFault
 
  private:
+  struct Promise {
+    Domain domain;
+    std::string name;
+    admin::api::DomainTolerance left;
+  };
+
+  void settle() {
+    ASSERT_TRUE(becomes_healthy()) << history_ << encode_json(status(gateway_).problems);
+    ASSERT_TRUE(holds_within(1min, [this] { return are_jobs_over(); })) << history_;
+  }
+  void assign_zones() {
+    RingRecord ring = state().ring;
+    for (RingSlot& slot : ring.slots) slot.zone = layout_.machines.at(slot.node.value() - 1).zone;
+    ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
+    settle();
+  }
+
+  // Omits the disks if each has only one drive.
+  std::vector<Promise> promises_of(const admin::api::Tolerance& said) const {
+    std::vector<Promise> promises{{Domain::node, "node", said.node}};
+    if (!impaired_) promises.push_back({Domain::drive, "drive", said.drive});
+    if (layout_.units_of(Domain::disk).size() < layout_.units_of(Domain::drive).size())
+      promises.push_back({Domain::disk, "disk", said.disk});
+    if (said.zone) promises.push_back({Domain::zone, "zone", *said.zone});
+    std::erase_if(promises, [](const Promise& promise) { return promise.left.count == 0; });
+    return promises;
+  }
+
+  // Prefers the units with more drives, and those with an active data directory.
+  DrawnLayout::Unit choose_victims(const Promise& promise) {
+    const auto is_spared = [&](DrawnLayout::Drive drive) {
+      return drive.machine == impaired_ ||
+             std::ranges::any_of(promise.left.except, [drive](const auto& excepted) {
+               return excepted.node == fmt::format("n{}", drive.machine + 1) &&
+                      excepted.drive == fmt::format("drives/{}", drive.index);
+             });
+    };
+    const auto weight = [this](const DrawnLayout::Unit& unit) {
+      const auto is_vital = [this](DrawnLayout::Drive drive) { return has_data_directory(drive); };
+      return std::pair{unit.size(), std::ranges::any_of(unit, is_vital)};
+    };
+    std::vector<DrawnLayout::Unit> units = layout_.units_of(promise.domain);
+    std::erase_if(units, [&](const auto& unit) { return std::ranges::all_of(unit, is_spared); });
+    EXPECT_FALSE(units.empty()) << "every " << promise.name << " is excepted\n" << history_;
+    DrawnLayout::Unit victims;
+    for (std::uint32_t left = promise.left.count; left > 0 && !units.empty(); --left) {
+      auto unit = units.begin() + static_cast<std::ptrdiff_t>(random_.below(units.size()));
+      const auto other = units.begin() + static_cast<std::ptrdiff_t>(random_.below(units.size()));
+      if (weight(*other) > weight(*unit)) unit = other;
+      std::string event = "destroy a " + promise.name + ":";
+      for (const DrawnLayout::Drive drive : *unit) {
+        event += fmt::format(" [machine {}, drive {}{}]", drive.machine, drive.index,
+                             has_data_directory(drive) ? ", data directory" : "");
+        victims.push_back(drive);
+      }
+      note(event);
+      units.erase(unit);
+    }
+    return victims;
+  }
+
+  // The active one of a running node. A failover moves it to the drive of a metadata copy.
+  bool has_data_directory(DrawnLayout::Drive drive) {
+    if (!cluster_->is_up(drive.machine)) return false;
+    const std::string& active = node(drive.machine).config().data_dir;
+    if (active == NodeProgram::kDataDirectory)
+      return layout_.machines[drive.machine].data_drive == drive.index;
+    return active.starts_with(NodeProgram::drive_directory(drive.index) + "/");
+  }
+
+  // A node restarts with empty drives, unless it has lost its only copy of the metadata.
+  void destroy(const DrawnLayout::Unit& victims, bool are_nodes) {
+    std::map<std::size_t, bool> restarts;
+    for (const DrawnLayout::Drive drive : victims) {
+      bool& can_restart =
+          restarts.emplace(drive.machine, !are_nodes && cluster_->is_up(drive.machine))
+              .first->second;
+      if (can_restart && has_data_directory(drive))
+        can_restart = node(drive.machine).copies()->status().whole > 1;
+    }
+    for (const auto& [machine, can_restart] : restarts) {
+      if (cluster_->life(machine) != nullptr) cluster_->kill(machine, Cluster::Death::power);
+      if (are_nodes) cluster_->disk(machine).wipe();
+    }
+    if (are_nodes) return;
+    for (const DrawnLayout::Drive drive : victims) {
+      SimDisk& disk = cluster_->disk(drive.machine);
+      if (layout_.machines[drive.machine].data_drive == drive.index)
+        disk.replace_entries(NodeProgram::kDataDirectory, nullptr, "drives");
+      disk.wipe(NodeProgram::drive_directory(drive.index));
+    }
+    for (const auto& [machine, can_restart] : restarts) {
+      note(fmt::format("machine {} {}", machine, can_restart ? "restarts" : "stays down"));
+      if (can_restart) cluster_->start(machine);
+    }
+  }
+
   static Task<bool> mark_damaged(meta::StateMachine* damaged) {
     const std::string reason = "injected";
     co_await damaged->mark_damaged(reason);
@@ -351,10 +437,6 @@ class StatusAtItsWord : public SimulatedHealth,
     cluster_->network().throttle(cluster_->node_of(machine), 0);
   }
   std::size_t drive_count(std::size_t machine) const { return tunables_.pools_of(machine).size(); }
-  void wipe(std::size_t machine, const std::string& drive) {
-    cluster_->disk(machine).wipe(drive + "/shards");
-    cluster_->disk(machine).wipe(drive + "/kv");
-  }
   void note(const std::string& event) { history_ += event + "\n"; }
   std::vector<std::size_t> running() {
     std::vector<std::size_t> machines;
@@ -370,35 +452,25 @@ class StatusAtItsWord : public SimulatedHealth,
     for (const std::string& code : codes(gateway_))
       (void)call_admin(door(gateway_), admin::api::kMuteCheck, {.code = code, .seconds = 3600});
   }
-  // A destroyed node stays down. After the loss of one drive, its node restarts.
-  void destroy(std::size_t machine, bool is_node) {
-    const std::uint64_t chosen = random_.below(drive_count(machine));
-    note(is_node ? fmt::format("destroy machine {}", machine)
-                 : fmt::format("destroy drive {} of machine {}", chosen, machine));
-    cluster_->kill(machine, Cluster::Death::power);
-    for (std::uint64_t drive = 0; drive < drive_count(machine); ++drive) {
-      if (is_node || drive == chosen) wipe(machine, NodeProgram::drive_directory(drive));
-    }
-    if (!is_node) cluster_->start(machine);
-  }
 };
 
 TEST_P(StatusAtItsWord, nothing_is_lost_with_what_may_fail) {
-  start_without_pools();
+  ASSERT_NO_FATAL_FAILURE(start_with(DrawnLayout::draw(GetParam())));
+  for (const char* prefix : {"a", "b", "c"}) put_each_form("data", prefix);
   run_rounds(4);
 }
 
 TEST_P(StatusAtItsWord, nothing_is_lost_with_what_may_fail_in_pools) {
-  start_with_pools();
+  ASSERT_NO_FATAL_FAILURE(start_with(DrawnLayout::draw_with_pools(GetParam())));
+  for (const std::string& bucket : buckets_) put_each_form(bucket, "a");
   run_rounds(2);
   if (!HasFailure()) destroy_what_each_pool_allows();
 }
 
 TEST_P(StatusAtItsWord, writes_resume_beside_slow_and_damaged_voters) {
   const bool is_large = GetParam() % 4 == 0;
-  tunables_.rs = is_large ? RsConfig{3, 2} : RsConfig{2, 1};
-  start(is_large ? 5 : 3);
-  create_bucket("data", tunables_.rs);
+  const RsConfig rs = is_large ? RsConfig{3, 2} : RsConfig{2, 1};
+  ASSERT_NO_FATAL_FAILURE(start_with(DrawnLayout::with_one_drive_each(rs.width(), rs)));
   put_each_form("data", "a");
   for (const VoterFault fault :
        {VoterFault::slow_disk, VoterFault::backlog, VoterFault::damaged_state}) {
