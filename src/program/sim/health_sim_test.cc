@@ -114,6 +114,9 @@ class StatusAtItsWord : public SimulatedHealth,
     if (!layout.hdd_rs) return;
     create_bucket("cold", *layout.hdd_rs, hdd_pool());
     buckets_.emplace_back("cold");
+    std::size_t hdds = 0;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) hdds += directories_of(i, hdd_pool()).size();
+    if (hdds < layout.rs.width()) return;  // the scheme could not overflow
     const meta::PoolChange overflow{.sets_overflow = true, .overflow = hdd_pool()};
     ASSERT_TRUE(run(meta().set_pool(overflow, soon())));
   }

@@ -96,8 +96,8 @@ std::optional<bool> is_mirroring_larger(const RingRecord& ring,
   return usable_bytes(sizes, striped) < kBreakEvenShare * usable_bytes(sizes, automatic_rs(2));
 }
 
-bool has_room_to_grow(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes, RsConfig before,
-              RsConfig now, double share) {
+bool has_room_to_grow(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes,
+                      RsConfig before, RsConfig now, double share) {
   double live = 0;
   for (const auto& [node, status] : nodes) {
     for (const shard::DriveInfo& drive : status.drives)

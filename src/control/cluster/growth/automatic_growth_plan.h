@@ -43,8 +43,8 @@ bool is_outgrown(RsConfig rs, RsConfig now);
 // Whether the places of `ring` have room for what is stored, each up to `share` of what it has,
 // when its chunks have the scheme `now` instead of `before`. Of nodes that do not answer nothing
 // counts.
-bool has_room_to_grow(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes, RsConfig before,
-              RsConfig now, double share);
+bool has_room_to_grow(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes,
+                      RsConfig before, RsConfig now, double share);
 
 // Whether the nodes or drives are so unequal that 1+1 stores clearly more than 2+1, which tolerates
 // no more failures. None if a node has not responded or a drive has not reported its capacity.

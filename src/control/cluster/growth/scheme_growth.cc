@@ -154,7 +154,8 @@ Task<Result<bool>> SchemeGrowth::has_room_for(meta::Topology topology,
     sized_epoch_ = RingEpoch{};
     co_return false;
   }
-  if (has_room_to_grow(topology.ring, answers, outgrown->rs, target_rs(), near_full_share_)) co_return true;
+  if (has_room_to_grow(topology.ring, answers, outgrown->rs, target_rs(), near_full_share_))
+    co_return true;
   if (std::exchange(refused_at_, topology.ring.epoch) != topology.ring.epoch)
     telemetry::log_warn("kept the bucket schemes: not enough free space for more parity",
                         {{"from", to_text(outgrown->rs)}, {"to", to_text(target_rs())}});
