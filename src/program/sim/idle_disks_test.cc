@@ -95,11 +95,12 @@ class IdleDisks : public ObjectCluster, public ::testing::WithParamInterface<std
     return path.starts_with(kDrives) &&
            tunables_.drive_pools[0].at(std::stoul(path.substr(kDrives.size()))) != Pool{};
   }
-  // The kernel keeps small files and directories that are read every minute.
+  // The kernel keeps inodes, small files and directories that are read every minute.
   bool is_cached(std::size_t machine, DiskOperation operation, const std::string& path) {
     if (operation != DiskOperation::open && operation != DiskOperation::read) return false;
-    if (path.find("/shards") != std::string::npos || path.find("/journal/") != std::string::npos)
-      return false;
+    const bool needs_only_inode = operation == DiskOperation::open && path.ends_with(".shard");
+    if (!needs_only_inode && path.find("/shards") != std::string::npos) return false;
+    if (path.find("/journal/") != std::string::npos) return false;
     const Instant now = scheduler_.now();
     return std::exchange(cached_until_[{machine, path}], now + 90s) > now;
   }

@@ -476,6 +476,7 @@ Task<Result<std::size_t>> Compactor::remove_victims(Round& round) {
   for (const Victim& victim : round.victims) {
     const std::string path = options_->directory + "/shards/" + shard_file_name(victim.file.id);
     auto file = co_await env_.files.open(path, FileMode{.write = true});
+    writer_->expect_removal(victim.file.id);
     PREDA_CO_CHECK(co_await env_.files.remove(path));
     requested_.erase(victim.file.id);
     damaged_.erase(victim.file.id);

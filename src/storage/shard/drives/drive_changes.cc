@@ -20,6 +20,9 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
   while (std::ranges::any_of(drives_, &Drive::is_retrying)) co_await changed_.wait();
+  Drive* const to_replace = find_in(replaced);
+  // The disk may have been exchanged since the last periodic check.
+  if (to_replace != nullptr && takes_part(*to_replace)) co_await verify_identity(to_replace);
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   if (wanted.empty() || wanted.size() > kDrivesMax)
     co_return make_error(ErrorCode::InvalidArgument,
@@ -32,7 +35,6 @@ Task<Result<void>> DriveSet::change_to(std::vector<DrivePart> wanted, std::strin
     if (!is_wanted) leavers.push_back(drive.get());
   }
   PREDA_CO_CHECK(check_leavers(leavers));
-  const Drive* const to_replace = find_in(replaced);
   if (to_replace != nullptr && (takes_part(*to_replace) || to_replace->is_opening))
     co_return make_error(
         ErrorCode::Conflict,

@@ -261,6 +261,7 @@ Task<void> DriveSet::watch_space(Drive* drive) {
     if (is_time) next_look = env_.clock.now() + kSpaceInterval;
     if (closed_ || drive->is_former) co_return;
     if (is_time && takes_part(*drive)) co_await verify_identity(drive);
+    if (is_time && takes_part(*drive)) co_await verify_last_write(drive);
     if (is_time && drive->access && !drive->is_taken_out && !drive->is_closed)
       co_await drive->access->tend();
     if (is_time || drive->is_told || drive->open_error) co_await look_after(drive);
@@ -282,13 +283,29 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
       note_error(*drive, DriveErrorKind::read, bytes.error());
     co_return;
   }
-  drive->problem =
-      "the drive was unmounted, erased or exchanged while in use. Mount it again, or mount "
-      "another disk there and run `predastore drive replace`";
-  drive->is_absent = true;
-  drive->is_taken_out = true;
-  if (drive->store != nullptr) drive->store->take_out(make_error(ErrorCode::Io, drive->problem));
-  note_failure(*drive);
+  mark_absent(*drive,
+              "the drive was unmounted, erased or exchanged while in use. Mount it again, or mount "
+              "another disk there and run `predastore drive replace`");
+}
+
+// The drive then opens like one that has returned, and its marks reveal the loss as at a start.
+Task<void> DriveSet::verify_last_write(Drive* drive) {
+  const bool is_rolled_back = co_await drive->store->is_rolled_back();
+  if (!is_rolled_back) co_return;
+  co_await verify_identity(drive);  // another disk lacks the file too
+  if (closed_ || drive->is_former || drive->is_taken_out) co_return;
+  mark_absent(*drive,
+              "its newest shard file is missing or shorter, as after a rollback of its file "
+              "system. The node opens the drive again, and rebuilds the lost shards");
+}
+
+// Until retry_if_absent() finds its identity.
+void DriveSet::mark_absent(Drive& drive, std::string problem) {
+  drive.problem = std::move(problem);
+  drive.is_absent = true;
+  drive.is_taken_out = true;
+  if (drive.store != nullptr) drive.store->take_out(make_error(ErrorCode::Io, drive.problem));
+  note_failure(drive);
 }
 
 Task<void> DriveSet::look_after(Drive* drive) {

@@ -67,6 +67,86 @@ TEST_F(AbsentDrive, is_reconciled_if_it_left_while_in_use) {
   EXPECT_TRUE(info().is_unreconciled);
 }
 
+class RolledBackDrive : public AbsentDrive {
+ protected:
+  using Files = std::map<std::string, std::string>;
+
+  Files snapshot() const {
+    Files files;
+    for (const auto& [path, inode] : machine_.disk.live_names) {
+      if (path.starts_with("/d1/shards/")) files[path] = inode->live;
+    }
+    return files;
+  }
+  // In place, as ZFS does: open files stay usable.
+  void roll_back(const Files& files) {
+    for (const auto& [path, bytes] : snapshot()) {
+      const auto inode = machine_.disk.live_names.at(path);
+      inode->live = inode->durable = files.contains(path) ? files.at(path) : "";
+      if (files.contains(path)) continue;
+      machine_.disk.live_names.erase(path);
+      machine_.disk.durable_names.erase(path);
+    }
+  }
+  // Returns the number of a new shard on the drive.
+  std::uint32_t write() {
+    for (;; ++next_) {
+      EXPECT_TRUE(machine_.put(next_, 1 + next_, 3000));
+      if (machine_.is_on(1, next_) || HasFailure()) return next_++;
+    }
+  }
+  void expect_loss_of(std::uint32_t number) {
+    ASSERT_TRUE(machine_.run_until([this] { return info().is_unreconciled; }, 3 * kSpaceInterval));
+    expect_return();
+    EXPECT_EQ(machine_.stat(number).error().code, ErrorCode::NotFound);
+  }
+
+  std::uint32_t next_ = kStoredShards;
+};
+
+TEST_F(RolledBackDrive, opens_again_if_it_lacks_the_end_of_its_open_file) {
+  ASSERT_TRUE(machine_.open());
+  write();
+  const Files files = snapshot();
+  const std::uint32_t lost = write();
+  roll_back(files);
+  expect_loss_of(lost);
+}
+
+TEST_F(RolledBackDrive, opens_again_if_it_lacks_a_file_from_before_the_start) {
+  const Files files = snapshot();
+  ASSERT_TRUE(machine_.open());
+  const std::uint32_t lost = write();
+  ASSERT_TRUE(machine_.close());
+  ASSERT_TRUE(machine_.open());
+  roll_back(files);
+  expect_loss_of(lost);
+}
+
+TEST_F(RolledBackDrive, is_suspect_if_later_writes_have_extended_the_file_again) {
+  ASSERT_TRUE(machine_.open());
+  write();
+  const Files files = snapshot();
+  write();
+  machine_.run_for(2 * kSpaceInterval);
+  roll_back(files);
+  write();
+  EXPECT_TRUE(machine_.run_until([this] { return is_suspect(info()); }, 2 * kSpaceInterval));
+}
+
+TEST_F(RolledBackDrive, is_not_assumed_after_a_compaction) {
+  ASSERT_TRUE(machine_.open());
+  for (std::uint32_t i = 0; i < kStoredShards; ++i) ASSERT_TRUE(machine_.remove(i));
+  ASSERT_TRUE(machine_.close());
+  ASSERT_TRUE(machine_.open());
+  const Files before = snapshot();
+  for (int round = 0; round < 3; ++round)
+    ASSERT_TRUE(machine_.run(machine_.set->store(1)->compact_once()));
+  for (const auto& [path, bytes] : before) ASSERT_FALSE(snapshot().contains(path));
+  machine_.run_for(3 * kSpaceInterval);
+  EXPECT_TRUE(machine_.failed.empty());
+}
+
 TEST_F(AbsentDrive, opens_after_a_failed_attempt_although_the_list_was_lost) {
   machine_.wipe("/data");
   start_without_drive();

@@ -238,6 +238,8 @@ class DriveSet final : public LocalShards {
   Task<Result<void>> set_listed(std::vector<DriveId> drives, bool is_unreconciled);
   Task<void> look_after(Drive* drive);
   Task<void> verify_identity(Drive* drive);
+  Task<void> verify_last_write(Drive* drive);
+  void mark_absent(Drive& drive, std::string problem);
   void note_error(Drive& drive, DriveErrorKind kind, const Error& error);
   void note_failure(Drive& drive);
   Environment env_of(const Drive& drive) const;

@@ -198,6 +198,7 @@ Task<Result<void>> DriveWriter::store_group(Group& group, const KeyStates& state
     ++counters_.sync_count;
     synced_at_ = env_.clock.now();
     open_->durable_end_bytes = open_->end_bytes;
+    note_durable({open_->id, open_->end_bytes, open_->end_bytes - bytes.size()});
     co_return Result<void>{};
   }
 }

@@ -117,6 +117,11 @@ Task<Result<LoadedDrive>> DriveLoader::run() {
     loaded_.start.used_bytes += file.size_bytes;
     loaded_.start.usage.seal(id);
   }
+  for (const ShardFileId id : newest_files(files_, options_->newest_files_checked))
+    loaded_.start.newest_files.push_back({id, files_.at(id).size_bytes});
+  std::ranges::stable_sort(loaded_.start.newest_files, {}, [this](const FileEnd& end) {
+    return files_.at(end.file_id).last_decision;
+  });
   co_return std::move(loaded_);
 }
 

@@ -67,8 +67,10 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       position_{start.run, start.last_decision},
       used_bytes_(start.used_bytes),
       index_lock_(env.clock, 1),
-      usage_(std::move(start.usage)) {
+      usage_(std::move(start.usage)),
+      newest_files_(std::move(start.newest_files)) {
   counters_.shard_file_count = usage_.file_count();
+  if (!newest_files_.empty()) expected_end_ = newest_files_.back();
 }
 
 std::unique_ptr<ShardWriter> make_shard_writer(std::shared_ptr<DriveWriter> drive,
@@ -421,6 +423,7 @@ Task<Result<void>> DriveWriter::commit_compaction(CompactionStep step) {
   for (const auto& [id, size_bytes] : compacted->added_file_bytes) {
     usage_.set_size(id, size_bytes);
     usage_.seal(id);
+    note_durable({id, size_bytes});
     used_bytes_ += size_bytes;
     counters_.compaction_written_bytes += size_bytes;
     ++counters_.shard_file_count;
@@ -442,6 +445,7 @@ Task<void> DriveWriter::note_lost_file(ShardFileId id) {
 
 void DriveWriter::file_removed(ShardFileId id) {
   lost_.erase(id);
+  expect_removal(id);
   if (!usage_.contains(id)) return;
   used_bytes_ -= std::min(used_bytes_, usage_.get(id).size_bytes);
   usage_.forget(id);

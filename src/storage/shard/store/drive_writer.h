@@ -54,6 +54,20 @@ struct Decision {
   Signal changed;
 };
 
+// How much of a file is durable.
+struct FileEnd {
+  ShardFileId file_id;
+  std::uint64_t size_bytes = 0;
+  std::optional<std::uint64_t> last_group_offset_bytes{};  // none: the file was never appended to
+  friend bool operator==(const FileEnd&, const FileEnd&) = default;
+};
+
+struct LostWrite {
+  ShardFileId file_id;
+  std::uint64_t offset_bytes = 0;
+  bool has_left_gap = false;  // later writes have extended the file again
+};
+
 // Takes the records of all shards of one drive and makes them durable in groups, by one task; see
 // ShardStore for the order of writes. A group that holds no decision is written but not synced.
 // Segments pass through a RunCollector before they enter the queue.
@@ -64,7 +78,8 @@ class DriveWriter {
     Sequence last_sequence;
     Sequence last_decision;
     std::uint64_t used_bytes = 0;
-    FileUsage usage;  // of all files, which are sealed
+    FileUsage usage;                    // of all files, which are sealed
+    std::vector<FileEnd> newest_files;  // the newest is the last
 
     // Leaves a gap, in case the last sequences that were used are unreadable.
     std::uint64_t first_sequence() const {
@@ -124,7 +139,10 @@ class DriveWriter {
   }
   // Files that hold segments of shards without a commit so far: they look like garbage and are not.
   std::set<ShardFileId> files_in_use() const;
+  void expect_removal(ShardFileId id);  // before the file is deleted
   void file_removed(ShardFileId id);
+  // Looks for the newest write that was durable at the previous call, by the path of its file.
+  Task<std::optional<LostWrite>> find_lost_write();
   // The file's path may no longer lead to the file that is open, so the next group starts another.
   void stop_appending(ShardFileId id) {
     if (open_ && open_->id == id) open_->is_damaged = true;
@@ -194,6 +212,7 @@ class DriveWriter {
   Buffer lay_out(Group& group, GroupPayloads& payloads);
   Task<Result<void>> store_group(Group& group, const KeyStates& states);
   void note_written(const Group& group, ByteSpan bytes);
+  void note_durable(const FileEnd& end);
   Task<Result<void>> update_index(const Group& group, KeyStates states);
   Task<void> note_failed_commits(const Group& group, KeyStates states, ShardFileId file_id);
   void answer(Group& group, const Result<void>& result);
@@ -237,6 +256,8 @@ class DriveWriter {
   SpaceInfo file_system_;
   Semaphore index_lock_;
   FileUsage usage_;
+  std::vector<FileEnd> newest_files_;    // several, because compaction may delete the newest
+  std::optional<FileEnd> expected_end_;  // by the next find_lost_write()
   std::set<const ShardTry*> open_tries_;
   DriveStatus counters_;
   Instant synced_at_ = env_.clock.now();

@@ -271,6 +271,18 @@ Task<void> ShardStore::refresh_space() {
   (void)co_await writer_->refresh_capacity();
 }
 
+Task<bool> ShardStore::is_rolled_back() {
+  InFlight in_flight{*this};
+  if (closed_) co_return false;
+  const std::optional<LostWrite> lost = co_await writer_->find_lost_write();
+  if (!lost || closed_) co_return false;
+  if (!lost->has_left_gap) co_return true;
+  // The file's footer may list the lost records, so opening the drive again would not find them.
+  report({options_->drive, std::nullopt, WriteId{}, lost->file_id, lost->offset_bytes,
+          "a shard file has lost a write; its file system may have been rolled back"});
+  co_return false;
+}
+
 // ---- writing
 
 Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp stamp) {

@@ -215,6 +215,9 @@ class ShardStore final : public LocalShards {
   Task<Result<bool>> is_indexed(ShardKey key);
   // Asks the file system again what room there is: others may have used it or given it back.
   Task<void> refresh_space();
+  // Whether the files lack the newest write that was durable at the previous call. The store must
+  // then be opened again without any further write. Does not wake an idle disk.
+  Task<bool> is_rolled_back();
   DriveStatus status() const;
   // The latest runs, without a drive. The open one is the last.
   std::vector<DriveRun> runs() const;
