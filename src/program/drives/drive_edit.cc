@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "drives/drive_sections.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
@@ -29,9 +30,21 @@ Result<DriveEdit> edit_to(const ConfigFile& file, Result<std::string> text,
   return edit;
 }
 
+// A new file system belongs to root.
+Result<void> check_permission(const node::Config& config, const std::string& path,
+                              const char* chown = "chown") {
+  if (::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES) return {};
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("node {} cannot use {}: Permission denied. Run `{} {}:{} {}` on "
+                  "its machine, and repeat the command",
+                  config.node_name, path, chown, ::geteuid(), ::getegid(), shell_word(path)));
+}
+
 // The server never creates the directory: a remote caller cannot see on which disk it would be.
 Result<void> check_usable(const node::Config& config, const std::string& path) {
   PREDA_CHECK(check_fstab(path));
+  PREDA_CHECK(check_permission(config, path));
   if (::access(path.c_str(), R_OK | W_OK) == 0) return check_new_drive(config, path);
   const std::string reason = std::generic_category().message(errno);
   return make_error(ErrorCode::Conflict,
@@ -42,10 +55,16 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
 
 // A new disk at the data directory lacks the drive's directory, which the node then creates.
 Result<void> check_replacement(const node::Config& config, const std::string& path) {
+  // DriveSet decides whether a directory with files is a drive of this node.
+  if (!is_unused(path)) return check_permission(config, path);
   PREDA_CHECK(check_fstab(resolved_path(path)));
   const std::string data = resolved_path(config.data_dir);
   const bool is_on_new_data_disk = resolved_path(path).starts_with(data + "/drives/") &&
                                    MountTable::load().mount_point_of(data) == data;
+  // The local command may already have created the drive's directory there, as root.
+  if (is_on_new_data_disk) {
+    PREDA_CHECK(check_permission(config, data, "chown -R"));
+  }
   if (!is_on_new_data_disk || ::access(path.c_str(), F_OK) == 0) return check_usable(config, path);
   return ::access(data.c_str(), R_OK | W_OK) == 0 ? Result<void>{} : check_usable(config, data);
 }
@@ -147,8 +166,7 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
   PREDA_TRY(const node::DriveEntry drive, file.find_drive(call.path));
   if (call.verb == DriveVerb::remove)
     return plan_removal(file, drive, admin::drive_at(running, drive.place));
-  // DriveSet decides whether a directory with files is a drive of this node.
-  if (call.verb == DriveVerb::replace && is_unused(drive.directory)) {
+  if (call.verb == DriveVerb::replace) {
     PREDA_CHECK(check_replacement(file.config, drive.directory));
   }
   return DriveEdit{file, file, drive.place};

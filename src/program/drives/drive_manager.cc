@@ -218,6 +218,13 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
   // The advice after a failed removal is to add a drive. Errors of running removals recur.
   if (call.verb == DriveVerb::add) removal_errors_.clear();
   if (call.verb == DriveVerb::remove) drained_.insert({call.path, edit.place});
+  if (replaces && !edit.place.empty() && parts_.copies != nullptr) {
+    if (const Result<void> quorum = parts_.copies->check_drive_quorum(); !quorum)
+      co_return make_error(
+          ErrorCode::Conflict,
+          fmt::format("the drive at {} was replaced, but {}. Stop the node before you run it",
+                      edit.place, quorum.error().detail));
+  }
   co_return edit.place;
 }
 

@@ -123,6 +123,8 @@ class Copies {
   void follow(std::function<CopyPlan()> planner);
   // Applies the current plan immediately. On success nothing depends on a removed drive any more.
   Task<Result<void>> apply_drive_changes();
+  // Unavailable: too few of the earlier drives are left, which no new drive can make up for.
+  Result<void> check_drive_quorum() const;
   // Whether failing over would help a replica whose own file system is full.
   Task<bool> has_standby_with_space();
   // The replica here has failed for good. True: another copy is in order and takes its place.

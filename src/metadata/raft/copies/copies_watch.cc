@@ -91,6 +91,11 @@ Task<Result<void>> Copies::apply_drive_changes() {
                            updated.error().detail);
 }
 
+Result<void> Copies::check_drive_quorum() const {
+  if (!is_active() || suspension_) return {};
+  return records_->check_majority();
+}
+
 const PlannedDrive* Copies::planned(const CopyDrive& drive) const {
   const auto found = std::ranges::find(plan_.drives, drive.place(), &PlannedDrive::place);
   return found == plan_.drives.end() ? nullptr : &*found;
@@ -279,9 +284,10 @@ Task<Result<void>> Copies::drop_unplanned() {
   if (log_ == nullptr && has_copies_to_drop()) co_return co_await finish();  // there is no writer
   const Instant until = env_.clock.now() + kDriveTimeout;
   while (has_copies_to_drop() || (!is_agreed_ && log_ != nullptr)) {
-    if (is_halted_ || env_.clock.now() >= until)
+    // Without a source, the replica has failed to open, or does not run yet.
+    if (is_halted_ || !source_ || env_.clock.now() >= until)
       co_return make_error(ErrorCode::Unavailable, "failed to record which copies are in sync");
-    if (source_) source_->wake_writer();
+    source_->wake_writer();
     (void)co_await changed_.wait_until(until);
   }
   co_return Result<void>{};

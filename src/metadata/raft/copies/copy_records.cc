@@ -194,6 +194,11 @@ Result<void> CopyRecords::check_quorum() const {
   return too_few("cannot start the node");
 }
 
+Result<void> CopyRecords::check_majority() const {
+  if (is_majority(agreed_.witnesses) || !needs_quorum()) return {};
+  return too_few("the node cannot change its metadata");
+}
+
 Error CopyRecords::too_few(const char* what) const {
   std::string problems;
   for (const Slot& slot : slots_) {

@@ -47,6 +47,8 @@ class CopyRecords {
   std::shared_ptr<CopyDrive> drive_at(const std::string& place) const;
   // Unavailable: load() read too few drives to know the latest agreement.
   Result<void> check_quorum() const;
+  // Unavailable: too few drives store the latest agreement, so agree() would fail.
+  Result<void> check_majority() const;
   // Before what was agreed is relied on, and before agree(). Unavailable: too few drives can be
   // read or written, with what to do about it. `is_decided`: an operator has decided that what the
   // drives here know counts, also when most of them are gone. Those are old when they come back.

@@ -35,6 +35,13 @@ Result<api::DriveList> DriveClient::execute(const admin::DriveCall& call) {
   auto drives = send(call);
   if (drives || !is_local_ || call.verb == DriveVerb::list) return drives;
   const ErrorCode code = drives.error().code;
+  if (code == ErrorCode::Unavailable && call.verb == DriveVerb::replace) {
+    PREDA_TRY(const auto file, drives::ConfigFile::load(config_.path));
+    PREDA_CHECK(drives::plan_drive_edit(file, call, {}));
+    return make_error(code, drives.error().detail +
+                                "\nStart or restart the node: it uses the new disk from its next "
+                                "start, even without a metadata quorum");
+  }
   // Only a running node can decide that a removal is safe.
   const bool works_offline = code == ErrorCode::Unavailable && call.verb != DriveVerb::remove;
   return works_offline || code == ErrorCode::Unsupported ? edit_locally(call) : drives;
