@@ -189,11 +189,11 @@ void Voter::fail(Error error) {
 
 void Voter::report_loss(std::uint64_t index) {
   has_lost_entries_ = true;
-  fail(make_error(ErrorCode::Corruption, options_.directory + ": the log ends at " +
-                                             std::to_string(core_.log().last_index()) +
-                                             ", but this replica acknowledged " +
-                                             std::to_string(index) +
-                                             " entries: its disk has lost writes"));
+  fail(make_error(ErrorCode::Corruption,
+                  options_.directory + ": the log ends at " +
+                      std::to_string(core_.log().last_index()) +
+                      ", but this replica acknowledged " + std::to_string(index) +
+                      " entries: its disk was rolled back or has lost writes"));
 }
 
 void Voter::resolve_all(ErrorCode unknown_code, const char* detail) {

@@ -34,13 +34,19 @@ const char* event_of_finding(raft::Finding finding) {
   }
 }
 
-Task<bool> has_log_read_error(Environment env, std::string meta_directory) {
+// Reads the identity, the vote and the log, and verifies their checksums.
+Task<Result<void>> verify_replica_files(Environment env, std::string meta_directory) {
   const auto copy = std::make_shared<raft::InspectedCopy>();
   copy->directory = meta_directory.substr(0, meta_directory.rfind('/'));
   copy->drive = std::make_shared<raft::CopyDrive>(env, copy->directory, nullptr);
   const raft::LogLocator locate_log = raft_directory_of;
   const Result<void> read = co_await raft::inspect_copy(copy, locate_log);
   co_await copy->drive->close();
+  co_return read;
+}
+
+Task<bool> has_log_read_error(Environment env, std::string meta_directory) {
+  const Result<void> read = co_await verify_replica_files(env, std::move(meta_directory));
   co_return !read && read.error().code == ErrorCode::Io;
 }
 
@@ -167,8 +173,11 @@ Task<void> MemberReplica::retire(raft::Finding finding, std::string reason) {
   inner_.reset();
   lost_at_.reset();
   retired_ = {finding, reason};
-  if (finding == raft::Finding::damaged_replica && !state_machine_.damage())
-    state_machine_.damage_record().note_fault({.detail = reason});
+  if (finding == raft::Finding::damaged_replica && !state_machine_.damage()) {
+    // A replica that was rolled back lacks entries, but its files are intact, and so is its disk.
+    const Result<void> verified = co_await verify_replica_files(env_, options_.directory);
+    if (!verified) state_machine_.damage_record().note_fault({.detail = reason});
+  }
   raft::Copies* const copies = options_.replica.copies;
   // A copy has the same history, so it helps only against damage.
   const raft::Sources sources{.has_intact_copy = finding == raft::Finding::damaged_replica &&
