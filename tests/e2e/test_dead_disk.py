@@ -23,8 +23,11 @@ def is_complete(status):
 
 
 class DiskTest(unittest.TestCase):
+    is_ext4 = True
+
     def setUp(self):
-        self.site = Installation(seed=0, new_disk=functools.partial(disks.Disk, is_ext4=True))
+        new_disk = functools.partial(disks.Disk, is_ext4=self.is_ext4)
+        self.site = Installation(seed=0, new_disk=new_disk)
         self.addCleanup(self.site.close)
 
     def run(self, result=None):
@@ -124,6 +127,17 @@ class OneMachine(DiskTest):
         machine.wait_for_exit()
         machine.start()
         self.replace_as_advised(machine, point)
+        self.expect_clean_health()
+
+        site.wait_until(lambda status: "metadata_displaced" in codes(status))
+        machine.stop()
+        machine.start()
+        self.assertTrue((point / "meta/replica").exists(), "the metadata has returned")
+        site.wait_until(any_drive_may_fail)
+        machine.kill()
+        self.exchange(machine, point)
+        machine.start()
+        self.assertTrue((point / "meta/replica").exists(), "a start uses the new disk")
         self.expect_clean_health()
 
     def test_files_that_changed_while_the_server_was_down(self):

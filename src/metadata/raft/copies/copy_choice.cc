@@ -337,7 +337,10 @@ class Choice {
     for (const auto& copy : intact_) {
       if (used_ != nullptr) {
         const bool is_kept = !search_.is_disabled && !search_.is_decided && !has_other_nodes_;
-        if (is_kept && copy->checkpoint) standbys_.push_back(writable(*copy));
+        const bool fails_with_used =
+            used_->drive == search_.home &&
+            std::ranges::count(search_.places_on_home_disk, copy->drive->place()) > 0;
+        if (is_kept && copy->checkpoint && !fails_with_used) standbys_.push_back(writable(*copy));
         continue;
       }
       Result<void> usable = co_await check_usable(copy);

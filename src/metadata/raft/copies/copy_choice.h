@@ -18,6 +18,7 @@ struct CopySearch {
   // After a failover to another drive, the metadata returns to an in-sync copy on one of these.
   std::vector<std::string> preferred_places;
   bool is_home_replaced = false;  // by a new disk, which gets the metadata from a passive copy
+  std::vector<std::string> places_on_home_disk;  // their copies fail with the data directory
   CommandSummarizer summarize;
   CopiesOptions copies;      // but for its data_dir
   bool is_disabled = false;  // by the configuration: existing copies end

@@ -93,22 +93,23 @@ Task<void> prefer_metadata_pool(node::Config* config, raft::CopySearch* search) 
   }
 }
 
-// Whether the data directory is on a new disk without a drive, which no passive copy can reach.
-// The caller waits for this.
-Task<bool> is_on_new_system_disk(const node::Config* config, const raft::CopySearch* search) {
+// The metadata returns to a data directory on a new disk. If all drives share that disk, only the
+// directory was lost. The caller waits for this.
+Task<void> detect_new_data_disk(const node::Config* config, raft::CopySearch* search) {
   raft::CopyDrive& home = *search->home;
   const std::uint64_t disk = co_await load_failure_domain(search->home);
-  if (disk == 0) co_return false;
+  if (disk == 0) co_return;
   const FileMode reading;
   const auto list = co_await home.in_time(home.files().open(node::drive_list_of(*config), reading),
                                           raft::kDriveTimeout);
-  if (list || list.error().code != ErrorCode::NotFound) co_return false;
+  if (list || list.error().code != ErrorCode::NotFound) co_return;
   for (const auto& drive : search->drives) {
     const std::uint64_t other = co_await load_failure_domain(drive);
-    if (other == disk || (other == 0 && drive->place().starts_with(home.place() + "/")))
-      co_return false;
+    if (other == disk)
+      search->places_on_home_disk.push_back(drive->place());
+    else if (other != 0)
+      search->is_home_replaced = true;
   }
-  co_return true;
 }
 
 Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
@@ -142,7 +143,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
     const std::vector<cluster::NodeEntry> known = co_await members.load();
     search.has_peers = known.size() > 1 || config.nodes.size() > 1;
     co_await prefer_metadata_pool(&place.config, &search);
-    search.is_home_replaced = co_await is_on_new_system_disk(&config, &search);
+    co_await detect_new_data_disk(&config, &search);
   }
   const auto home = search.home;
   const Drives drives = search.drives;
