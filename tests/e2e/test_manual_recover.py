@@ -240,7 +240,7 @@ class Rollbacks(Procedure):
     def test_snapshots(self) -> None:
         self.snapshot_all()
         self.put("lost", is_kept=False)
-        stop, start, check = steps("recovery", "Restore all machines")
+        stop, _, start, check = steps("recovery", "Restore all machines")
         self.everywhere(stop)
         for node in self.nodes:
             restore_snapshot(node)
@@ -260,6 +260,44 @@ class Rollbacks(Procedure):
         third.run(start)
         third.wait(check)
         second.run(STOP)
+        third.wait_ready()
+        self.verify(3)
+
+    def test_snapshots_of_different_moments(self) -> None:
+        first, second, third = self.nodes
+        stop, discard, start, check = steps("recovery", "Restore all machines")
+        for node in self.nodes:
+            self.put(f"before-{node.number}", is_kept=node is not third)
+            if node is third:
+                s3 = self.client("photos")
+                s3.put_object(Bucket="photos", Key=f"first-{LARGE}", Body=bytes(LARGE))
+                for _ in range(200):  # More log entries than the older machines add below.
+                    s3.put_object(Bucket="photos", Key="first-100", Body=b"overwritten")
+            wait_for_recovery_point(self.machines.expect_status)
+            self.everywhere(stop)
+            take_snapshot(node)
+            if node is not third:
+                self.everywhere(start)
+                self.machines.wait_for_status(may_fail="any 1 node")
+
+        # The mistake: the older machines serve before the newest one is prepared.
+        for node in (first, second):
+            restore_snapshot(node)
+            node.run(start)
+        first.run("predastore health --wait 120")
+        harness.wait_for(
+            "`recover` names the procedure",
+            lambda: "Restore all machines" in third.run("predastore recover", (0, *REJECTED)),
+        )
+
+        self.everywhere(stop)
+        for node in self.nodes:
+            restore_snapshot(node)
+        third.run(discard)
+        for node in (third, first, second):
+            node.run(start)
+        first.wait(check)
+        first.run(STOP)
         third.wait_ready()
         self.verify(3)
 

@@ -166,6 +166,18 @@ std::string describe_local(const Sources& sources) {
   return "the metadata of this node is intact";
 }
 
+// Empty unless a replica lacks changes whose journal is on too few drives. If its machine has
+// returned to a snapshot with its drives, they lack the shards of that time too.
+std::string snapshot_warning(const Sources& sources) {
+  const auto lacks_unreadable = [&sources](const NodeMetadata* node) {
+    const auto missing = node->replica ? missing_from(sources, *node->replica) : std::nullopt;
+    return missing && !sources.scan.catalog.pieces().at(*missing).is_readable();
+  };
+  if (std::ranges::none_of(replica_nodes(sources), lacks_unreadable)) return {};
+  return ". If all machines were restored from snapshots, the newest metadata lists objects "
+         "without data: follow \"Restore all machines\" in docs/guides/recovery.md instead";
+}
+
 Result<RecoveryPlan> plan_return(const Sources& sources, const NodeMetadata& serving,
                                  bool accepts_loss) {
   RecoveryPlan plan{RecoveryStep::start, "the other nodes serve requests", "the running cluster",
@@ -185,8 +197,8 @@ Result<RecoveryPlan> plan_return(const Sources& sources, const NodeMetadata& ser
         fmt::format(
             "node {} serves requests with metadata that lacks changes of this node. To keep "
             "the running cluster's metadata, pass --accept-loss. To keep this node's, stop "
-            "all other nodes and run `predastore meta recover --accept-loss` here",
-            serving.name));
+            "all other nodes and run `predastore meta recover --accept-loss` here{}",
+            serving.name, snapshot_warning(sources)));
   if (accepts_loss) plan.loss = "any changes that only the replica of this node has";
   if (reaction == raft::Reaction::rejoin) {
     PREDA_ASSERT(accepts_loss || !means.has_unique_entries);
@@ -279,6 +291,7 @@ RecoveryPlan plan_from_replica(const Sources& sources, const NodeMetadata& newes
     if (node->replica->time_ms > newest.replica->time_ms)
       plan.loss += "; and the changes that have diverged in " + describe_replica(*node);
   }
+  plan.loss += snapshot_warning(sources);
   return plan;
 }
 
