@@ -3,6 +3,7 @@ import os
 import re
 import shutil
 import subprocess
+import tomllib
 import unittest
 from collections.abc import Sequence
 
@@ -128,3 +129,25 @@ class Shell(manual.Reader):
                   f"--out {self.directory}/token")
         self.run("predastore node join --token token")
         self.serve()
+
+
+def replace_ca(first: Shell, others: Sequence[Shell], options: str = "") -> None:
+    """Follows "Replace the CA", and copies only the files that it names."""
+    def identifier(node: Shell, section: str) -> str:
+        config = tomllib.loads((node.directory / "etc/predastore.toml").read_text())
+        return config[section]["id"]
+
+    create, issue, trust, switch, install, finish = (
+        step.commands.strip() for step in manual.steps("guides/secrets.md", "Replace the CA"))
+    first.run(create.replace(" ID", " " + identifier(first, "cluster")))
+    for node in others:
+        name = f"n{node.number}"
+        first.run(issue.replace(" ID", " " + identifier(node, "node")).replace("n2", name)
+                  .replace("10.0.0.2", f"10.0.0.{node.number}"))
+        (node.directory / "new-ca").mkdir()
+        for file in ("new-ca/ca.pem", f"{name}.pem", f"{name}.key"):
+            shutil.copy(first.directory / file, node.directory / file)
+    for own, other in ((trust, trust), (switch, install), (finish, finish)):
+        first.wait(f"{own} {options}")
+        for node in others:
+            node.wait(f"{other.replace('n2', f'n{node.number}')} {options}")

@@ -9,6 +9,7 @@ import unittest
 import harness
 import manual
 from harness import KIB, Ledger, Pattern, wait_for
+from keyrings import confirm_secret
 from package_machines import SERVICE_USER, PackageMachines
 
 
@@ -138,8 +139,7 @@ class SecretTest(AdoptionTest):
     def confirm_and_rotate(self):
         """The secret predates the CA, the master key and the sealing key."""
         machines = self.machines
-        machines.run(1, "secret", "create", "secret")
-        machines.run(1, "secret", "confirm", "secret")
+        confirm_secret(machines.run_admin, machines.path(1, "secret"))
         harness.wait_for("all drives use the secret",
                          lambda: not machines.problems(code="recovery_incomplete"))
         secret = machines.path(1, "secret").read_text().strip()

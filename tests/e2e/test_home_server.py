@@ -19,7 +19,8 @@ class HomeServer(unittest.TestCase):
         for number in (1, 2, 3):
             shell.mount_disk(f"mnt/hdd{number}")
         shell.run("chown root: /mnt/hdd?; chmod 755 /mnt/hdd?")  # As after mkfs.
-        shell.values |= {"cluster init": "cluster init --no-start", "/mnt/safe": "/mnt/backup"}
+        shell.mount_disk("mnt/safe")
+        shell.values["cluster init"] = "cluster init --no-start"
 
     def set_up_server(self) -> None:
         init, create, check = manual.steps("guides/tasks.md", "Set up a home server")

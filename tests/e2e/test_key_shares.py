@@ -36,7 +36,7 @@ class UpgradedMachine(test_golden_machine.MachineTest):
         self.replace_disk(0)
         self.start_and_verify("after the loss of the first disk")
         machine.wait_for_problem("no recovery secret", code="recovery_secret")
-        confirm_secret(machine.run_admin, machine.root / "secret")
+        confirm_secret(machine.run_admin, machine.root / "secret", "--decrypt-keys")
         harness.wait_for(
             "no share is left", lambda: not harness.find_files(machine.root, "bundle.shares"), 120
         )

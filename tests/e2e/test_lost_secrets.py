@@ -14,6 +14,7 @@ from declared_server import kill, s3_client
 from disks import Disk
 from harness import KIB, Pattern
 from iam_clients import client
+from keyrings import confirm_secret
 from lost_metadata import wait_for_recovery_point
 from test_ca_rotation import load
 
@@ -51,8 +52,7 @@ class UpgradedMachine(unittest.TestCase):
         machine.start()
         golden.release_hold(machine)
         machine.wait_healthy()
-        machine.run("secret", "create", secret, *config)
-        machine.run("secret", "confirm", secret, *config)
+        confirm_secret(machine.run_admin, secret, "--decrypt-keys")
         machine.run("kms", "rotate", "default", "--wait", *config)
         harness.wait_for(
             "the shares are deleted", lambda: not harness.find_files(machine.root, "bundle.shares")

@@ -5,13 +5,12 @@ The cases of a class share their machines, and run in the order of their numbers
 import datetime
 import re
 import shutil
-import tomllib
 import unittest
 
 import harness
 import manual
 from lost_metadata import wait_for_recovery_point
-from manual_machines import Machines, Shell
+from manual_machines import Machines, Shell, replace_ca
 
 PHOTO = harness.Pattern("cat", 600 * harness.KIB).bytes()
 EXAMPLE_TIME = "2026-01-31T12:00:00Z"
@@ -90,15 +89,7 @@ class ThreeNodes(unittest.TestCase):
             node.run(wait)
 
     def test_4_replace_the_ca(self) -> None:
-        config = tomllib.loads(self.machines.path(1, "etc/predastore.toml").read_text())
-        self.first.values["ID"] = config["cluster"]["id"]
-        create, *rotation = steps("secrets", "Replace the CA")
-        self.first.run(create)
-        for node in self.nodes[1:]:
-            shutil.copytree(self.first.directory / "new-ca", node.directory / "new-ca")
-        for step in rotation:
-            for node in self.nodes:
-                node.wait(step)
+        replace_ca(self.first, self.nodes[1:])
 
     def test_5_add_and_decommission_a_node(self) -> None:
         token, join, assign, apply, check = steps("nodes", "Add a node")

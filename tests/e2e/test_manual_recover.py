@@ -16,7 +16,7 @@ import installed
 import manual
 from harness import KIB, Ledger, Pattern
 from lost_metadata import wait_for_recovery_point
-from manual_machines import DirectoryMachines, Machines, Shell
+from manual_machines import DirectoryMachines, Machines, Shell, replace_ca
 from observe import EXIT_DEGRADED
 from test_manual_operate import steps
 
@@ -403,13 +403,7 @@ class Certificates(Procedure):
     def test_replace_the_ca_and_the_stored_secrets_with_a_node_down(self) -> None:
         first, second, third = self.nodes
         third.run(STOP)
-        first.values["ID"] = setting(first, "cluster", "id")
-        create, *rotation = steps("secrets", "Replace the CA")
-        first.run(create)
-        shutil.copytree(first.directory / "new-ca", second.directory / "new-ca")
-        for step in rotation:
-            for node in (first, second):
-                node.run(f"{step.commands.strip()} --skip n3")
+        replace_ca(first, [second], "--skip n3")
         reseal, show, rotate = steps("secrets", "Replace all stored secrets")
         self.assertIn("n3", first.run(reseal.commands, REJECTED))
         self.certify(third)

@@ -133,6 +133,7 @@ class Service(unittest.TestCase):
         shell.run(create)
         shell.run(restart)
         shell.wait(check)
+        shell.run("mount -t tmpfs none /mnt/safe")
         shell.follow("guides/secrets.md", "The recovery secret")
         shell.follow(ENCRYPTION, "Rotate a master key")
         old = shell.config.with_name("keyring")

@@ -5,6 +5,7 @@ import datetime
 import re
 import shlex
 import sys
+import tempfile
 
 import harness
 import manual
@@ -173,7 +174,8 @@ class Guides(ManualTest):
 
 class Keyring(ManualTest):
     def test_an_object_survives_a_rotation(self) -> None:
-        self.reader.values["/mnt/safe"] = self.directory
+        other_disk = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
+        self.reader.values["/mnt/safe"] = other_disk
         self.reader.wait("predastore kms key ls | grep default")
         enable, check = manual.steps(ENCRYPTION, "Enable encryption")
         self.reader.run(enable)

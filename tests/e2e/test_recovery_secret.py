@@ -2,20 +2,16 @@
 """Creating, confirming and replacing the recovery secret."""
 
 import json
-import os
-import pty
 import re
-import select
 import shutil
-import subprocess
 import zlib
 
 import harness
 import test_peers
-from declared_server import environment, kill
+from declared_server import kill
 from harness import Ledger
 from joined_cluster import JoinedClusterTest
-from keyrings import confirm_secret, keys_in, outcome, put_objects
+from keyrings import SecretTerminal, confirm_secret, enter_secret, keys_in, outcome, put_objects
 from one_server import OneServerTest
 from test_key_bundles import is_encrypted
 from test_sealed_secrets import files_with
@@ -41,8 +37,7 @@ class OneMachine(OneServerTest):
 
     def assert_rejected(self, reason, text, *options):
         before = kit_in(self.home)["record"]
-        (self.base / "typed").write_text(text)
-        done = self.run_admin("secret", "confirm", "typed", *options)
+        done = enter_secret(self.run_admin, text, *options)
         self.assertEqual(done.returncode, 1, done)
         self.assertIn(reason, done.stderr)
         self.assertEqual(kit_in(self.home)["record"], before)
@@ -59,7 +54,8 @@ class OneMachine(OneServerTest):
             "the kit drops the retired key",
             lambda: [each["name"] for each in kit_in(self.drive)["items"]].count("default") == 1,
         )
-        self.wait_for_status(lambda status: not key_problems(status))
+        # The only volume still has every key in plaintext.
+        self.wait_for_status(lambda status: key_problems(status) == ["keyring_on_drive"])
         self.stop()
         self.assertEqual(files_with(self.base, self.secret.read_text().strip()), {"secret"})
 
@@ -105,20 +101,10 @@ class OneMachine(OneServerTest):
         self.wait_for_status(lambda status: code in str(status), partial=True)
 
     def create_on_a_terminal(self):
-        keyboard, terminal = pty.openpty()
-        for descriptor in (keyboard, terminal):
-            self.addCleanup(os.close, descriptor)
-        command = [harness.BINARY, "secret", "create", "--config", self.config]
-        streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
-        process = subprocess.Popen(command, env=environment({}), start_new_session=True, **streams)
-        self.addCleanup(kill, process)
-        shown = b""
-        while b"Recovery secret: " not in shown:
-            self.assertTrue(select.select([keyboard], [], [], 120)[0], shown)
-            shown += os.read(keyboard, 4096)
-        os.write(keyboard, shown.split()[0] + b"\n")
-        self.assertEqual(process.wait(120), 0)
-        return shown.split()[0]
+        terminal = SecretTerminal(self, "create", "--config", self.config)
+        secret = terminal.expect("Recovery secret: ").split()[0]
+        self.assertEqual(terminal.finish(secret), 0)
+        return secret.encode()
 
     def test_a_wrong_secret_changes_nothing_and_a_restore_revives_no_replaced_one(self):
         self.assertIn("directory of the node", self.run_admin("secret", "create", "data/s").stderr)
@@ -136,7 +122,8 @@ class OneMachine(OneServerTest):
         shutil.copy(self.home / "ca.pem", self.base / "ca")
         shutil.move(self.home / "ca.key", self.base / "ca")
         self.assert_rejected("would not restore the CA", second, "--replace")
-        self.assertTrue(self.query("secret", "confirm", "typed", "--replace", "--ca=ca")["has_ca"])
+        done = enter_secret(self.run_admin, second, "--replace", "--ca=ca", "--output=json")
+        self.assertTrue(json.loads(done.stdout)["has_ca"])
         self.stop()
         shutil.rmtree(self.home / "data/meta")
         self.cli("meta", "restore", "backup", "--yes")

@@ -2696,6 +2696,9 @@ components:
         expected: { type: string, description: "The current public key, if there is one." }
         ca: { type: string, description: "The wrapped CA, if the server cannot read its key." }
         force: { type: boolean, description: "Proceed even if only the previous secret restores some keys." }
+        local_file: { type: string, description: "The file, if the secret was read from a disk of the node. The drives then stay as they are." }
+        saved: { type: boolean, description: "The secret came from elsewhere. Needed only after a confirmation with `local_file`." }
+        decrypt_node: { type: string, description: "The responding node, if it may store plaintext keys next to its configuration." }
     CorsRule:
       type: object
       additionalProperties: false
@@ -3388,7 +3391,7 @@ components:
         vault: { type: string, description: "`ok`, or the last error. Absent if not configured." }
     KmsStatus:
       type: object
-      required: [encryption, keys, nodes, rotations, warnings]
+      required: [encryption, keys, nodes, rotations, warnings, recovery_secret]
       properties:
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
         keys: { type: array, items: { $ref: "#/components/schemas/MasterKey" } }
@@ -3396,6 +3399,7 @@ components:
         rotations: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Those that are running, paused or failed." }
         warnings: { type: array, items: { type: string } }
         exported_ms: { type: integer, description: "The last export of the keyring, since 1970." }
+        recovery_secret: { type: string, description: "none, local (known only from a file on a node's own disk), or saved." }
     LastBackup:
       type: object
       description: "Zero or empty before the first backup."
@@ -3923,6 +3927,7 @@ components:
         peer_public_key: { type: string, description: "Of the cluster secret, if the node has a peer list." }
         pending_nodes: { type: array, items: { type: string }, description: "Whose drives do not use the current secret yet." }
         has_ca: { type: boolean, description: "Whether the secret restores the current CA." }
+        nodes_with_shares: { type: array, items: { type: string }, description: "Those that keep their key shares, because the secret would decrypt their key files." }
     RedundancyLevel:
       type: object
       required: [shards_to_spare, chunks]
@@ -4050,9 +4055,10 @@ components:
         discard_lost: { type: boolean, description: "Permanently discard the secrets that no node can decrypt." }
     ResealedSecrets:
       type: object
-      required: [discarded]
+      required: [discarded, has_recovery_secret]
       properties:
         discarded: { type: array, items: { type: string }, description: "The records that have lost their secrets." }
+        has_recovery_secret: { type: boolean, description: "Whether a saved secret restores the new key." }
     RestoreBucket:
       type: object
       additionalProperties: false

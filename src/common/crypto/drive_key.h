@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/describe/class.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,11 +25,13 @@ struct DriveKeyFile {
   std::string home{};
   std::string server_path{};   // see KeyHandover
   bool awaits_drives = false;  // a drive has been absent since the key was created
+  // The home directory has no `plain`, because the node gets the secret from a variable.
+  std::optional<bool> locks_home{};
   friend bool operator==(const DriveKeyFile&, const DriveKeyFile&) = default;
 };
 BOOST_DESCRIBE_STRUCT(DriveKeyFile, (),
                       (key_id, all_ids, public_keys, wrapped, locked, plain, home, server_path,
-                       awaits_drives))
+                       awaits_drives, locks_home))
 
 // A line with the format's name and a checksum, and then the body.
 std::string with_checksum(std::string_view format, const std::string& body);

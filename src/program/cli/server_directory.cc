@@ -63,12 +63,18 @@ Result<void> check_saved_keys_open(const procedures::StartPlan& plan) {
                   plan.files.home, crypto::kRecoverySecretVariable));
 }
 
+// A secret that is supplied to replace a lost first disk must not be needed at the next start.
+bool is_secret_for_one_start(const procedures::StartPlan& plan) {
+  return !plan.saved_on.empty() &&
+         !crypto::load_drive_key(plan.saved_on + drives::kSavedDirectory).locks_home.has_value();
+}
+
 // Order of writes: drive.key, then the files that it opens. Commands find the shares through the
 // home directory, even before the server gives it a share.
 Result<void> restore_home(const ServerSettings& settings, const procedures::StartPlan& plan) {
   crypto::DriveKeyFile key =
       crypto::decode_drive_key(crypto::drive_key_for_home(plan.saved_on + drives::kSavedDirectory));
-  if (!settings.startup.bundle_key_id.empty()) key.plain.clear();
+  if (!settings.startup.bundle_key_id.empty() || key.locks_home.has_value()) key.plain.clear();
   if (!key.key_id.empty() && crypto::load_drive_key(plan.files.home).key_id.empty()) {
     PREDA_CHECK(host_files().create_directories(plan.files.home));
     PREDA_CHECK(drives::store_drive_key(key, plan.files.home));
@@ -198,6 +204,7 @@ Result<node::Config> prepare_node(ServerSettings settings) {
     return create_node(settings, survey, directories, pools);
   }
   warn_of_kept_pools(survey, pools, *plan);
+  if (is_secret_for_one_start(*plan)) settings.startup.supplied_public_key.clear();
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   PREDA_CHECK(wait_for_previous_server(survey, config));
   config.absent_mounts = survey.absent_mounts(config);

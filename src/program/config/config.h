@@ -183,6 +183,7 @@ struct StartupOptions {
   std::string
       bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
   std::string recovery_public_key{};  // of the cluster secret
+  std::string supplied_public_key{};  // of PREDASTORE_RECOVERY_SECRET, unless it is for one start
   std::uint8_t share_index = 0;       // of this peer
 };
 

@@ -70,21 +70,21 @@ Result<void> check_encrypted(const std::string& directory, std::vector<std::stri
 
 // Operators and their scripts read root_key.toml and the keys next to it. While that file is in the
 // home directory, the drive grants access anyway.
+bool has_root_key(const std::string& directory) {
+  return !directory.ends_with(kSavedDirectory) &&
+         ::access((directory + "/root_key.toml").c_str(), F_OK) == 0;
+}
+
 Result<void> convert_directory(const std::string& directory, const std::string& key_id,
                                const std::vector<std::uint64_t>& devices) {
-  const std::string root_key = directory + "/root_key.toml";
-  const bool stays_plain =
-      !directory.ends_with(kSavedDirectory) && ::access(root_key.c_str(), F_OK) == 0;
+  const bool stays_plain = has_root_key(directory);
   Result<void> result;
   for (const std::string& path : list_key_files(directory)) {
     Result<void> converted = convert_key_file(path, stays_plain ? "" : key_id);
     if (!converted) result = std::move(converted);
   }
-  if (!result || key_id.empty()) return result;
-  if (!stays_plain) return check_encrypted(directory, {}, devices);
-  return make_error(
-      ErrorCode::Conflict,
-      "move " + root_key + " off the drives; the running node then encrypts the keys next to it");
+  if (!result || key_id.empty() || stays_plain) return result;
+  return check_encrypted(directory, {}, devices);
 }
 
 }  // namespace
@@ -97,14 +97,19 @@ BundleKeeper::BundleKeeper(Blocking& threads, const node::Config& config)
   resolved_home_ = resolved_path(home_);
   key_id_ = crypto::process_bundle_keys().active_id();
   encrypts_home_ = is_home_on_data_disk(config);
-  const std::string id = crypto::load_drive_key(home_).key_id;
-  has_drive_key_ = crypto::process_bundle_keys().find(id).has_value();
-  if (has_drive_key_) key_id_ = id;
+  const crypto::DriveKeyFile file = crypto::load_drive_key(home_);
+  has_drive_key_ = crypto::process_bundle_keys().find(file.key_id).has_value();
+  if (!has_drive_key_) return;
+  key_id_ = file.key_id;
+  const bool was_peer = file.plain.empty() && !is_saved_config(config.path);
+  is_home_locked_ = locks_home =
+      config.startup.bundle_key_id.empty() && (file.locks_home.has_value() || was_peer);
 }
 
-// Only a peer has a key that is not stored in its home directory.
+// Only a node that gets its secret from a variable has a key that its home directory lacks.
 bool BundleKeeper::encrypts_home() const {
-  return has_drive_key_ ? !config_.startup.bundle_key_id.empty() : encrypts_home_;
+  return has_drive_key_ ? is_home_locked_ || !config_.startup.bundle_key_id.empty()
+                        : encrypts_home_;
 }
 
 bool BundleKeeper::withholds_keys() const {
@@ -136,7 +141,7 @@ Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t dri
 
 // Order of writes: drive.key in each directory, the key files, and the removal of the shares.
 Task<Result<void>> BundleKeeper::update_drive_key(const Layout* layout) {
-  DriveKeyGoal goal{public_keys, config_.startup.bundle_key_id, layout->is_complete};
+  DriveKeyGoal goal{public_keys, config_.startup.bundle_key_id, layout->is_complete, locks_home};
   // A peer that has missed a replacement reaches the metadata only with its next secret.
   if (public_keys.empty() && !goal.derived_id.empty() && goal.derived_id != key_id_)
     goal.public_keys.push_back(config_.startup.recovery_public_key);
@@ -153,6 +158,7 @@ Task<Result<void>> BundleKeeper::update_drive_key(const Layout* layout) {
   if (!stored) co_return stored;
   key_id_ = file.key_id;
   has_drive_key_ = true;
+  is_home_locked_ = goal.locks_home;
   has_plain_keyrings_ = false;
   for (const std::string& id : file.all_ids) hand_over(id);
   PREDA_CO_CHECK(co_await convert_files(layout));
@@ -329,6 +335,16 @@ Task<Result<void>> BundleKeeper::convert_files(const Layout* layout) {
 }
 
 Task<Result<void>> BundleKeeper::check_configured_files(const Layout* layout) {
+  if (has_encrypted_home() && layout->home_device) {
+    auto check_root_key = [home = home_]() -> Result<void> {
+      if (!has_root_key(home)) return {};
+      return make_error(ErrorCode::Conflict,
+                        "move " + home +
+                            "/root_key.toml off the drives; the running node then encrypts the "
+                            "keys next to it");
+    };
+    PREDA_CO_CHECK(co_await run_blocking(threads_, std::move(check_root_key)));
+  }
   if (key_id_.empty() || !layout->is_complete) co_return Result<void>{};
   std::vector<std::uint64_t> devices = layout->drive_devices;
   if (has_drive_key_ && !encrypts_home()) std::erase(devices, layout->home_device.value_or(0));

@@ -47,6 +47,8 @@ class BundleKeeper {
   // Whether the key files may be converted to key_id().
   bool has_run() const { return has_run_; }
   bool has_drive_key() const { return has_drive_key_; }
+  // Whether the key files next to the configuration are encrypted too.
+  bool has_encrypted_home() const { return !key_id_.empty() && encrypts_home(); }
   // The drives must get no plaintext, but the node cannot encrypt yet.
   bool withholds_keys() const;
   bool is_protected_by(const std::string& public_key) const;
@@ -55,6 +57,7 @@ class BundleKeeper {
 
   BundlePolicy policy = BundlePolicy::unknown;
   std::vector<std::string> public_keys;  // of the recovery secrets; they override the policy
+  bool locks_home = false;  // the node's next start gets one of these secrets from a variable
 
  private:
   struct Layout {
@@ -92,7 +95,8 @@ class BundleKeeper {
   std::vector<std::string> protecting_keys_;
   crypto::Secret fresh_key_;  // reused after a failure, so that shares do not accumulate
   std::optional<crypto::KeyHandover> handover_;
-  bool encrypts_home_ = false;
+  bool encrypts_home_ = false;   // with shares
+  bool is_home_locked_ = false;  // with a drive key
   bool has_plain_keyrings_ = false;
   bool has_run_ = false;
   bool has_drive_key_ = false;

@@ -51,6 +51,25 @@ TEST_F(BundleKeeperTest, plaintext_of_an_interrupted_decryption_is_deleted) {
   EXPECT_FALSE(std::filesystem::exists(path + kTemporarySuffix));
 }
 
+TEST_F(BundleKeeperTest, a_replaced_key_file_is_wiped_unless_it_has_another_name) {
+  const std::string path = home_ + "/keyring";
+  const auto replace = [&path] {
+    std::ifstream old_blocks{path};
+    const PreviousKeyFile previous{path};
+    EXPECT_TRUE(host_files().replace(path, "new key", kPrivateFile));
+    previous.wipe();
+    EXPECT_EQ(load_text(path).value(), "new key");
+    return old_blocks.get();
+  };
+  std::ofstream{path} << "old key";
+  EXPECT_EQ(replace(), 0);
+  std::filesystem::create_hard_link(path, home_ + "/backup");
+  EXPECT_EQ(replace(), 'n');
+  std::filesystem::remove(path);
+  std::filesystem::create_symlink("backup", path);
+  EXPECT_EQ(replace(), 'n');
+}
+
 TEST_F(BundleKeeperTest, a_peer_encrypts_only_what_downgrades_and_mirrors_allow) {
   node::Config config;
   config.path = home_ + "/" + kHomeConfigFile;
@@ -98,6 +117,21 @@ TEST_F(DriveKeyPlan, a_new_secret_gets_a_new_key_and_opens_the_earlier_ones) {
   EXPECT_NE(drive().key_id, before.key_id);
   EXPECT_EQ(opened_by({first_}), 0U);
   EXPECT_EQ(opened_by({second_}), 2U);
+}
+
+TEST_F(DriveKeyPlan, a_locked_home_gets_a_key_that_no_disk_has_had_in_plaintext) {
+  plan({{first_.public_key()}}, keys_);
+  const std::string exposed = drive().key_id;
+  plan({.public_keys = {first_.public_key()}, .locks_home = true}, keys_);
+  const crypto::DriveKeyFile locked = drive();
+  EXPECT_NE(locked.key_id, exposed);
+  EXPECT_TRUE(locked.locks_home.has_value());
+  EXPECT_EQ(holders_[1].file.plain, "");
+  plan({.locks_home = true}, keys_);
+  EXPECT_TRUE(drive() == locked);
+  plan({{first_.public_key()}}, keys_);
+  EXPECT_FALSE(drive().locks_home.has_value());
+  EXPECT_EQ(crypto::open_drive_key(holders_[1].file, {}).size(), 2U);
 }
 
 TEST_F(DriveKeyPlan, a_drive_cannot_name_another_secret) {

@@ -56,11 +56,13 @@ Result<std::vector<crypto::DriveKeyFile>> plan_drive_key(const std::vector<Drive
     if (next.public_keys.empty()) return files;
   } else if (!goal.derived_id.empty()) {
     next.key_id = goal.derived_id;
-  } else if (next.public_keys != current.public_keys) {
+  } else if (next.public_keys != current.public_keys ||
+             (goal.locks_home && !current.plain.empty())) {
     PREDA_TRY(const crypto::Secret fresh, crypto::random_key());
     keys.add(fresh);
     next.key_id = crypto::bundle_key_id(fresh);
   }
+  if (goal.locks_home) next.locks_home = true;
   next.awaits_drives =
       !goal.has_all_drives && (current.awaits_drives || next.key_id != current.key_id);
   std::set<std::string> ids = known_key_ids(holders, keys);
@@ -86,7 +88,8 @@ Result<std::vector<crypto::DriveKeyFile>> plan_drive_key(const std::vector<Drive
     file.locked = old.locked;
     if (!std::ranges::all_of(old.all_ids, [&ids](const auto& id) { return ids.contains(id); }))
       file.locked.insert(file.locked.end(), old.wrapped.begin(), old.wrapped.end());
-    if (is_home && goal.derived_id.empty()) file.plain = to_base64(as_bytes(all.reveal()));
+    if (is_home && goal.derived_id.empty() && !goal.locks_home)
+      file.plain = to_base64(as_bytes(all.reveal()));
   }
   return files;
 }

@@ -19,6 +19,7 @@ struct DriveKeyGoal {
   std::vector<std::string> public_keys{};  // empty: those of the files stay
   std::string derived_id{};                // of a peer, whose home directory is encrypted too
   bool has_all_drives = true;
+  bool locks_home = false;  // as on a peer, only the secret opens the home directory
 };
 
 // One file for each holder, or none if neither the goal nor a readable file names a secret. Each

@@ -100,8 +100,9 @@ void NodeSaver::set_policy(BundlePolicy policy) {
   if (on_drive_change) on_drive_change();
 }
 
-void NodeSaver::set_public_keys(std::vector<std::string> public_keys) {
-  if (bundle_.public_keys == public_keys) return;
+void NodeSaver::set_public_keys(std::vector<std::string> public_keys, bool locks_home) {
+  if (bundle_.public_keys == public_keys && bundle_.locks_home == locks_home) return;
+  bundle_.locks_home = locks_home;
   bundle_.public_keys = std::move(public_keys);
   converting_until_ = env_.clock.now() + 60s;
   wake();
@@ -112,9 +113,11 @@ Task<void> NodeSaver::update_bundle() {
   const bool had_drive_key = bundle_.has_drive_key();
   const std::size_t drive_count = drives_.drives().size();
   const bool had_plain_keyrings = bundle_.has_plain_keyrings();
+  const bool had_encrypted_home = bundle_.has_encrypted_home();
   co_await bundle_.update(targets(), drive_count);
   if (bundle_.key_id() == previous && bundle_.has_plain_keyrings() == had_plain_keyrings &&
-      bundle_.has_drive_key() == had_drive_key)
+      bundle_.has_drive_key() == had_drive_key &&
+      bundle_.has_encrypted_home() == had_encrypted_home)
     co_return;
   if (!bundle_.key_id().empty() && bundle_.has_run())
     converting_until_ = std::max<Instant>(converting_until_, env_.clock.now() + 15s);
@@ -246,6 +249,7 @@ Task<void> NodeSaver::erase_from_removed_drives() {
       parts.insert(parts.end(), {"/metadata/copy", "/journal"});
     auto erase = [id = holder.id, directory = holder.directory, parts]() -> Result<void> {
       PREDA_CHECK(check_still_at(id, directory));
+      (void)erase_saved_keys(directory);  // the removal below reports what is left
       std::error_code error;
       for (const char* const part : parts) {
         std::filesystem::remove_all(directory + part, error);

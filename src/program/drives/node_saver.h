@@ -32,7 +32,7 @@ class NodeSaver final : public PeriodicTask {
   Task<void> save_now();
 
   void set_policy(BundlePolicy policy);
-  void set_public_keys(std::vector<std::string> public_keys);
+  void set_public_keys(std::vector<std::string> public_keys, bool locks_home);
   const BundleKeeper& bundle() const { return bundle_; }
   bool trusts_several_cas() const { return trusts_several_cas_; }
 

@@ -19,7 +19,7 @@
 #include "drives/mount_points.h"
 #include "env/config_files.h"
 #include "env/no_atime.h"
-#include "env/open_path.h"
+#include "telemetry/log.h"
 
 namespace predastore::drives {
 namespace {
@@ -63,12 +63,29 @@ bool has_same_plaintext(std::string_view stored, std::string_view text) {
   return first && second && *first == *second;
 }
 
+Result<void> remove_key_file(const std::string& path) {
+  const PreviousKeyFile previous{path};
+  PREDA_CHECK(host_files().remove(path));
+  previous.wipe();
+  return {};
+}
+
+bool has_plaintext_key(const std::string& name, std::string_view stored) {
+  if (name == crypto::kDriveKeyFile) return !crypto::decode_drive_key(stored).plain.empty();
+  return is_key_file(name) && crypto::key_id_of_file(stored).empty();
+}
+
 // Atomic and durable.
 Result<void> store_private_file(const std::string& directory, const std::string& name,
                                 std::string_view text, bool is_synced = false) {
   const std::string path = directory + "/" + name;
-  if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text))
-    return host_files().replace(path, text, kPrivateFile, Inheritance::none);
+  if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text)) {
+    std::optional<PreviousKeyFile> previous;
+    if (stored && has_plaintext_key(name, *stored)) previous.emplace(path);
+    PREDA_CHECK(host_files().replace(path, text, kPrivateFile, Inheritance::none));
+    if (previous) previous->wipe();
+    return {};
+  }
   if (is_synced) return {};
   return host_files().sync_directory(directory);  // an earlier attempt may have failed here
 }
@@ -162,7 +179,7 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
   if (!keys.has_cluster_access) {
     for (const char* const name : kClusterAccessKeys) {
       if (files.contents.erase(name) == 0) continue;
-      PREDA_CHECK(host_files().remove(directory + "/" + name));
+      PREDA_CHECK(remove_key_file(directory + "/" + name));
     }
   }
   if (!keys.has_any)
@@ -190,7 +207,7 @@ Result<void> restore_files(const StartupFiles& files) {
 Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive) {
   for (const char* const name : kAdministratorSecrets) {
     if (files.contents.contains(name)) continue;
-    PREDA_CHECK(host_files().remove(drive + kSavedDirectory + "/" + name));
+    PREDA_CHECK(remove_key_file(drive + kSavedDirectory + "/" + name));
   }
   return {};
 }
@@ -204,6 +221,28 @@ Result<void> rewrite_file(const std::string& path, const std::string& expected,
       ErrorCode::Unsupported,
       written.error().detail +
           ". Run the command on the node's machine, as a user who can write that file");
+}
+
+PreviousKeyFile::PreviousKeyFile(const std::string& path)
+    : path_(path), file_(open_privately(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK)) {}
+
+void PreviousKeyFile::wipe() const {
+  struct stat status{};
+  if (::fstat(file_.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 0) return;
+  const std::string zeros(static_cast<std::size_t>(status.st_size), '\0');
+  if (const Result<void> wiped = write_and_sync(file_.get(), zeros); !wiped)
+    telemetry::log_warn("failed to overwrite a previous key file",
+                        {{"path", path_}, {"error", wiped.error().detail}});
+}
+
+Result<void> erase_saved_keys(const std::string& drive) {
+  const std::string directory = drive + kSavedDirectory;
+  std::error_code error;
+  for (const std::string& name : list_without_atime(directory, error)) {
+    if (!is_key_file(name) && name != node::kKeyringFile && name != node::kSealingFile) continue;
+    PREDA_CHECK(remove_key_file(fmt::format("{}/{}", directory, name)));
+  }
+  return {};
 }
 
 bool is_key_file(const std::string& name) {
@@ -224,17 +263,15 @@ Result<void> convert_key_file(const std::string& path, const std::string& key_id
   PREDA_ASSERT(has_same_plaintext(converted, *stored));
   if (*text != *stored) return rewrite_file(path, *stored, converted);
 
-  const Descriptor old = open_privately(path, O_WRONLY | O_NOFOLLOW);
   struct stat status{};
-  if (old.get() < 0 || ::fstat(old.get(), &status) != 0 || status.st_uid != ::geteuid() ||
-      (status.st_mode & S_IWUSR) == 0)
+  if (::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
+      status.st_uid != ::geteuid() || (status.st_mode & S_IWUSR) == 0 ||
+      ::access(path.c_str(), W_OK) != 0)
     return {};
+  const PreviousKeyFile previous{path};
   PREDA_CHECK(rewrite_file(path, *stored, converted));
-  if (::fstat(old.get(), &status) != 0 || status.st_nlink > 0) return {};  // linked by a backup
-  const Result<void> wiped = write_and_sync(old.get(), std::string(stored->size(), '\0'));
-  if (wiped) return {};
-  return make_error(ErrorCode::Io, fmt::format("cannot overwrite the plaintext of {}: {}", path,
-                                               wiped.error().detail));
+  previous.wipe();
+  return {};
 }
 
 Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& directory) {
@@ -272,11 +309,7 @@ Result<void> erase_shares(const std::string& directory) {
       if (std::ranges::count(file.all_ids, share.key_id) == 0) return {};
     }
   }
-  const Descriptor old = open_privately(path, O_WRONLY | O_NOFOLLOW);
-  PREDA_CHECK(host_files().remove(path));
-  struct stat status{};
-  if (::fstat(old.get(), &status) != 0 || status.st_nlink > 0) return {};  // linked by a backup
-  return write_and_sync(old.get(), std::string(stored->size(), '\0'));
+  return remove_key_file(path);
 }
 
 Result<void> check_still_at(const DriveId& id, const std::string& directory) {

@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "crypto/drive_key.h"
 #include "crypto/key_bundle.h"
+#include "env/open_path.h"
 #include "shard/drives/drive_identity.h"
 
 // The files that a node needs to start, and their copies on its drives. The home directory of a
@@ -66,6 +67,23 @@ Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::stri
 // no longer contains `expected`. Unsupported if this process cannot replace it.
 Result<void> rewrite_file(const std::string& path, const std::string& expected,
                           const std::string& text);
+
+// Keeps a file with keys open while it is replaced or deleted, so that its contents do not stay in
+// free blocks.
+class PreviousKeyFile {
+ public:
+  explicit PreviousKeyFile(const std::string& path);
+  // Call it when the change is durable. Skips a symbolic link, and a file that still has a name,
+  // as in a backup of hard links. Logs a failure: the change itself has succeeded.
+  void wipe() const;
+
+ private:
+  std::string path_;
+  Descriptor file_;
+};
+
+// Deletes and wipes the keys and keyrings among the saved files of a drive.
+Result<void> erase_saved_keys(const std::string& drive);
 
 // A private key or the first access key, also one that an adoption has set aside.
 bool is_key_file(const std::string& name);

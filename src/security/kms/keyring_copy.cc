@@ -24,7 +24,10 @@ Task<void> KeyringCopy::load() {
 
 Task<void> KeyringCopy::read() {
   const std::string& path = location_.path;
-  const Result<Buffer> text = co_await read_file(*location_.files, path, kKeyringMaxBytes);
+  Result<Buffer> text = co_await read_file(*location_.files, path, kKeyringMaxBytes);
+  // A node that shares the file may just have replaced and wiped it.
+  if (text && text->text().find('\0') != std::string_view::npos)
+    text = co_await read_file(*location_.files, path, kKeyringMaxBytes);
   if (!text) {
     if (text.error().code != ErrorCode::NotFound)
       problem_ = fmt::format("failed to read the keyring {}: {}", path, text.error().detail);
@@ -122,7 +125,9 @@ Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
                crypto::encrypt_key_file(text.reveal(), location_.bundle_key_id));
   const auto owner = std::make_shared<const crypto::Secret>(std::move(encrypted));
   Buffer bytes{owner, as_bytes(owner->reveal())};
-  co_return co_await replace_private_file(files, location_.path, std::move(bytes), writer.value());
+  auto replace = replace_private_file(files, location_.path, std::move(bytes), writer.value());
+  if (!location_.wipe_after || is_encrypted()) co_return co_await std::move(replace);
+  co_return co_await location_.wipe_after(std::move(replace));
 }
 
 }  // namespace predastore::kms

@@ -30,6 +30,8 @@ struct KeyringLocation {
   std::shared_ptr<DriveAccess> access{};          // owns `files`; may be null
   std::string bundle_key_id{};                    // encrypts the file; empty: plaintext
   std::function<Task<Result<void>>()> convert{};  // rewrites the file with that key; may be empty
+  // Awaits the replacement of the file, and then overwrites the previous blocks. May be empty.
+  std::function<Task<Result<void>>(Task<Result<void>>)> wipe_after{};
 };
 
 // What a process knows about the durability of one file. Reading the file does not show it: after a

@@ -47,8 +47,11 @@ struct KmsStatus {
   std::vector<std::string> warnings{};
   // The last export of the keyring, since 1970.
   std::optional<std::int64_t> exported_ms{};
+  // none, local (known only from a file on a node's own disk), or saved.
+  std::string recovery_secret{};
 };
-BOOST_DESCRIBE_STRUCT(KmsStatus, (), (encryption, keys, nodes, rotations, warnings, exported_ms))
+BOOST_DESCRIBE_STRUCT(KmsStatus, (),
+                      (encryption, keys, nodes, rotations, warnings, exported_ms, recovery_secret))
 
 struct CreateMasterKey {
   std::string name{};  // Required. SSE-S3 uses the key `default`.
@@ -83,8 +86,9 @@ BOOST_DESCRIBE_STRUCT(ResealSecrets, (), (discard_lost))
 
 struct ResealedSecrets {
   std::vector<std::string> discarded{};  // The records that have lost their secrets.
+  bool has_recovery_secret = false;      // Whether a saved secret restores the new key.
 };
-BOOST_DESCRIBE_STRUCT(ResealedSecrets, (), (discarded))
+BOOST_DESCRIBE_STRUCT(ResealedSecrets, (), (discarded, has_recovery_secret))
 
 struct KeyringExport {
   std::string keyring{};  // The file, in Base64. It contains the master keys in plaintext.

@@ -183,9 +183,11 @@ void print_resealed(const api::ResealedSecrets& result) {
     fmt::print(
         "Run `predastore key rotate ID` for each access key, and set the other credentials "
         "again.\n");
-  fmt::print(
-      "The secrets have a new sealing key.\nWithout a recovery secret, run `predastore secret "
-      "create` once, or export the keyring again.\n");
+  fmt::print("The secrets have a new sealing key.\n{}\n",
+             result.has_recovery_secret
+                 ? "The recovery secret restores it."
+                 : "Save a recovery secret (`predastore secret --help`), or export the keyring "
+                   "again.");
 }
 
 void add_reseal_command(Command& group) {

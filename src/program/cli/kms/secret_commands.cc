@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
+#include <set>
 
 #include "admin/api/kms.h"
 #include "admin/api/recovery_secret.h"
@@ -14,9 +17,11 @@
 #include "cli/cluster/cluster_command.h"
 #include "cli/json_output.h"
 #include "cli/server/cluster_secret.h"
+#include "cli/terminal.h"
 #include "crypto/trust.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
+#include "env/disk_identity.h"
 #include "env/run_task.h"
 #include "env/text_file.h"
 #include "kms/recovery/kit.h"
@@ -32,6 +37,7 @@ struct SecretOptions {
   std::string ca_directory{};
   bool replaces = false;
   bool is_forced = false;
+  bool decrypts_keys = false;
 };
 
 Result<kms::RecoveryKit> kit_of_response(const api::RecoverySecret& response) {
@@ -53,6 +59,86 @@ Result<void> check_secret_location(const node::Config& config, const std::string
                         "Keep the secret elsewhere");
 }
 
+// This user may have no access to a directory of the service.
+std::uint64_t disk_of_path(const std::string& name) {
+  for (std::filesystem::path path{drives::absolute_path(name)};; path = path.parent_path()) {
+    const std::uint64_t disk = identify_disk(path).disk;
+    if (disk != 0 || !path.has_relative_path()) return disk;
+  }
+}
+
+std::set<std::uint64_t> disks_of_node(const node::Config& config) {
+  std::set<std::uint64_t> disks{disk_of_path(config.path), disk_of_path(config.data_dir),
+                                disk_of_path(node::keyring_path_of(config))};
+  for (const node::DriveEntry& drive : node::drives_of(config))
+    disks.insert(disk_of_path(drive.directory));
+  return disks;
+}
+
+// The path of a file on a disk of the node or on its root file system, which in a container is
+// temporary. A terminal, a pipe and a here-document are no such file.
+std::optional<std::string> find_local_file(const node::Config& config, const std::string& file) {
+  const std::string path = file == "-" ? "/proc/self/fd/0" : file;
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink == 0)
+    return std::nullopt;
+  const std::uint64_t disk = identify_disk(path).disk;
+  if (!disks_of_node(config).contains(disk) && disk != disk_of_path("/")) return std::nullopt;
+  return drives::resolved_path(path);
+}
+
+// False if the operator has no other copy yet.
+Result<bool> ask_for_saved_copy(const std::string& file, const crypto::RecoveryKey& key) {
+  fmt::print(stderr,
+             "{} is on a disk of this node, and would be lost with it.\nEnter the secret from "
+             "where you saved it, away from the nodes. Press Enter if you have not saved it yet.\n",
+             printable(file));
+  PREDA_TRY(const crypto::Secret text, load_secret_text("-"));
+  if (text.empty()) return false;
+  PREDA_TRY(const auto typed, crypto::RecoveryKey::parse(text.reveal()));
+  if (typed.public_key() == key.public_key()) return true;
+  return make_error(ErrorCode::InvalidArgument,
+                    "the saved copy differs from " + file + ". Nothing was changed");
+}
+
+bool keeps_shares(const api::RecoverySecret& state, const std::string& node) {
+  return state.nodes_with_shares && std::ranges::count(*state.nodes_with_shares, node) > 0;
+}
+
+std::string describe_shares(const std::string& node) {
+  return fmt::format(
+      "No disk of {} has a readable keyring today. With the secret, the disk of its configuration "
+      "would have all keys in plaintext, unless every start has {}_FILE.",
+      node, crypto::kRecoverySecretVariable);
+}
+
+// Completes the request with what only this machine and its operator know.
+Result<void> add_evidence(const node::Config& config, const SecretOptions& options,
+                          const crypto::RecoveryKey& key, const api::RecoverySecret& state,
+                          api::ConfirmSecret& request) {
+  PREDA_TRY(const kms::RecoveryKit kit, kit_of_response(state));
+  // The secret of a peer must be in its environment, which is its proof.
+  if (state.peer_public_key.empty()) request.local_file = find_local_file(config, options.file);
+  const bool is_known = kit.is_secret_saved() && kit.record.public_key == key.public_key();
+  if (is_known) {
+    request.local_file.reset();
+  } else if (request.local_file && is_interactive()) {
+    PREDA_TRY(const bool is_saved, ask_for_saved_copy(*request.local_file, key));
+    if (is_saved) request.local_file.reset();
+  }
+  if (request.local_file || !state.nodes_with_shares) return {};  // an older server lacks these
+  request.saved = true;
+  bool decrypts = options.decrypts_keys;
+  if (!decrypts && keeps_shares(state, config.node_name) && is_interactive()) {
+    fmt::print(stderr,
+               "{}\nTo decrypt the keys on that disk, reply y. Otherwise they stay as they are.\n",
+               describe_shares(config.node_name));
+    decrypts = offer_to_cancel();
+  }
+  if (decrypts) request.decrypt_node = config.node_name;
+  return {};
+}
+
 Result<void> check_confirmation(const node::Config& config, const SecretOptions& options,
                                 const crypto::RecoveryKey& key, kms::RecoveryKit kit,
                                 const std::string& peer_public_key) {
@@ -67,8 +153,8 @@ Result<void> check_confirmation(const node::Config& config, const SecretOptions&
                       "create` generates one");
   if (!kit.exists() || options.replaces) return {};
   return make_error(ErrorCode::Conflict,
-                    "the cluster has another recovery secret. If that is lost or has leaked, add "
-                    "--replace");
+                    "the cluster has another recovery secret. If that is lost or has leaked, or if "
+                    "a snapshot has brought it back, add --replace");
 }
 
 // Empty if this machine does not have the key.
@@ -95,39 +181,86 @@ int restore_missing_keys(const ClusterChoice& cluster, const kms::Keyring& keys)
   return reply.exit_code;
 }
 
+std::vector<std::string> converting_nodes(const api::RecoverySecret& state) {
+  std::vector<std::string> names = state.pending_nodes;
+  std::erase_if(names, [&state](const std::string& name) { return keeps_shares(state, name); });
+  return names;
+}
+
 Reply<api::RecoverySecret> wait_for_encrypted_drives(const ClusterChoice& cluster) {
   ProductionHost host{1};
   Clock& clock = host.environment().clock;
   for (const Instant deadline = clock.now() + kDriveEncryptionWait;;) {
     auto reply = call_cluster(cluster, api::kGetRecoverySecret);
-    if (reply.body.pending_nodes.empty() || clock.now() >= deadline) return reply;
+    if (converting_nodes(reply.body).empty() || clock.now() >= deadline) return reply;
     run_until_done(host.loop, sleep_for(clock, 500ms));
   }
 }
 
-void print_confirmation(const node::Config& config, const api::RecoverySecret& state,
-                        const std::string& public_key, bool is_new) {
-  fmt::print("the recovery secret is confirmed\n");
-  if (!state.has_ca)
-    fmt::print(
-        "It does not restore the CA yet. Repeat the command as root on the machine with ca.key, or "
-        "pass --ca DIR.\n");
-  if (!state.pending_nodes.empty())
-    fmt::print(
-        "The drives of {} do not use it yet; see `predastore status`. Keep any previous secret "
-        "until they do.\n",
-        fmt::join(state.pending_nodes, ", "));
-  if (!is_new) return;
+bool is_keyring_item(const kms::KitItem& item) { return !item.name.empty(); }
+
+// Scripts that confirm a local file keep their exit code.
+int report_local_secret(const ClusterChoice& cluster, const api::RecoverySecret& state,
+                        const api::ConfirmSecret& request) {
+  PREDA_TRY_EXIT(kExitFailed, const kms::RecoveryKit kit, kit_of_response(state));
+  const bool is_current = kit.record.public_key == request.public_key;
+  const bool is_replacement = !is_current && kit.exists();
+  const char* result = "The secret is NOT in effect";
+  if (is_current) result = "New metadata backups contain the keys for this secret";
+  if (is_replacement) result = "The previous secret was NOT replaced";
+  fmt::print(
+      stderr,
+      "warning: {} is on a disk of this node, and would be lost with it. {}, and the drives "
+      "keep their copy of the keys.\nSave the secret away from the nodes, pass that copy to "
+      "`predastore secret confirm{}` on a terminal or through a pipe, and delete the file.\n",
+      printable(request.local_file.value_or("")), result, is_replacement ? " --replace" : "");
+  if (cluster.is_json())
+    print_json_result({{"keys", is_current ? std::ranges::count_if(kit.items, is_keyring_item) : 0},
+                       {"has_ca", is_current && state.has_ca},
+                       {"pending_nodes", boost::json::value_from(state.pending_nodes)},
+                       {"saved", false}});
+  return kExitOk;
+}
+
+void print_consequences(const node::Config& config, const api::RecoverySecret& state,
+                        const std::string& public_key) {
   fmt::print(
       "Any earlier metadata backup still needs a keyring export, or the secret that was in effect "
       "when it was created. Unless backups are scheduled, run `predastore meta backup FILE`.\n");
   if (!state.peer_public_key.empty()) {
     if (state.peer_public_key != public_key && state.pending_nodes.empty())
       fmt::print("Next, restart each peer with this secret in PREDASTORE_CLUSTER_SECRET.\n");
+  } else if (keeps_shares(state, config.node_name)) {
+    return;
+  } else if (disks_of_node(config).size() == 1) {
+    fmt::print(
+        "This node has one disk. The secret restores its keys from a backup, but none of its "
+        "shards.\n");
   } else if (drives::is_home_on_data_disk(config) && node::drives_of(config).size() > 1) {
     fmt::print("If the disk of {} is lost, `recover` and `server DIR...` now need {}_FILE.\n",
                config.path, crypto::kRecoverySecretVariable);
   }
+}
+
+void print_confirmation(const api::RecoverySecret& state) {
+  fmt::print("the recovery secret is confirmed\n");
+  if (!state.has_ca)
+    fmt::print(
+        "It does not restore the CA yet. Repeat the command as root on the machine with ca.key, or "
+        "pass --ca DIR.\n");
+  if (const auto names = converting_nodes(state); !names.empty())
+    fmt::print(
+        "The drives of {} do not use it yet; see `predastore status`. Keep any previous secret "
+        "until they do.\n",
+        fmt::join(names, ", "));
+}
+
+void warn_of_shares(const api::RecoverySecret& state) {
+  for (const std::string& node : state.nodes_with_shares.value_or(std::vector<std::string>{}))
+    fmt::print(stderr,
+               "warning: the drives of {} keep their key shares. {} Set that variable, or run "
+               "`predastore secret confirm --decrypt-keys` on that node.\n",
+               node, describe_shares(node));
 }
 
 int confirm_secret(const ClusterChoice& cluster, const SecretOptions& options) {
@@ -143,28 +276,41 @@ int confirm_secret(const ClusterChoice& cluster, const SecretOptions& options) {
   PREDA_CHECK_EXIT(kExitFailed,
                    check_confirmation(config, options, key, kit, reply.body.peer_public_key));
   api::ConfirmSecret request{key.public_key(), kit.record.public_key, "", options.is_forced};
+  const bool is_new = request.expected != request.public_key;
+  const bool was_saved = !is_new && kit.is_secret_saved();
   kit.record.public_key = key.public_key();
   PREDA_TRY_EXIT(kExitFailed, request.ca, wrap_local_ca(config, options.ca_directory, kit.record));
+  PREDA_CHECK_EXIT(kExitFailed, add_evidence(config, options, key, reply.body, request));
+  // An older server would encrypt the drives.
+  if (request.local_file && !reply.body.nodes_with_shares)
+    return report_local_secret(cluster, reply.body, request);
   reply = call_cluster(cluster, api::kConfirmSecret, {}, request);
   if (reply.exit_code != kExitOk) return reply.exit_code;
+  if (request.local_file && is_new) return report_local_secret(cluster, reply.body, request);
 
   PREDA_TRY_EXIT(kExitFailed, kit, kit_of_response(reply.body));
   PREDA_TRY_EXIT(kExitFailed, const kms::OpenKit opened, kms::open_kit(kit, key));
-  const bool is_new = request.expected != request.public_key;
   if (const int code = is_new ? kExitOk : restore_missing_keys(cluster, opened.keys)) return code;
   if (!opened.damaged_ids.empty())
     return fail(kExitFailed, fmt::format("the secret does not open the keys {}. Run `predastore "
                                          "secret create --replace`",
                                          fmt::join(opened.damaged_ids, ", ")));
+  if (request.local_file) return report_local_secret(cluster, reply.body, request);
   reply = wait_for_encrypted_drives(cluster);
   if (reply.exit_code != kExitOk) return reply.exit_code;
   if (cluster.is_json()) {
     print_json_result({{"keys", opened.keys.entries.size()},
                        {"has_ca", reply.body.has_ca},
-                       {"pending_nodes", boost::json::value_from(reply.body.pending_nodes)}});
+                       {"pending_nodes", boost::json::value_from(reply.body.pending_nodes)},
+                       {"saved", true}});
   } else {
-    print_confirmation(config, reply.body, key.public_key(), is_new);
+    print_confirmation(reply.body);
+    if (!was_saved) print_consequences(config, reply.body, key.public_key());
   }
+  warn_of_shares(reply.body);
+  if (const auto file = find_local_file(config, options.file))
+    fmt::print(stderr, "note: {} is on a disk of this node. Delete it if you have another copy.\n",
+               printable(*file));
   return kExitOk;
 }
 
@@ -187,6 +333,9 @@ int create_secret(const ClusterChoice& cluster, const SecretOptions& options) {
   if (options.file != "-") {
     PREDA_CHECK_EXIT(kExitFailed, host_files().create(options.file, line.reveal(), kPrivateFile));
     if (cluster.is_json()) print_json_result({{"file", options.file}});
+    if (const auto file = find_local_file(config, options.file))
+      fmt::print(stderr, "warning: {} is on a disk of this node, and would be lost with it.\n",
+                 printable(*file));
   } else if (cluster.is_json()) {
     print_json_result({{"secret", secret.reveal()}});
   } else {
@@ -247,10 +396,15 @@ void add_secret_commands(Command& root) {
   confirm.flag("--replace", options.replaces, "Replace a secret that is lost or has leaked");
   confirm.flag("--force", options.is_forced,
                "Proceed even if only the previous secret restores a key, or this one was replaced");
+  confirm.flag("--decrypt-keys", options.decrypts_keys,
+               "Store this node's keys in plaintext next to its configuration, so that it starts "
+               "without the secret");
   confirm.runs(confirm_secret, options);
   group.footer(
       "With the data drives or a metadata backup, the secret restores the CA, the access keys and\n"
-      "the master keys. Once it is confirmed, the drives alone no longer do.\n\n"
+      "the master keys. Once it is confirmed, the drives alone no longer do. A file on one of the\n"
+      "node's own disks does not prove that the secret is saved, so the drives then keep their "
+      "keys.\n\n"
       "EXAMPLES\n"
       "    predastore secret create\n"
       "    predastore secret create /mnt/safe/recovery-secret\n"

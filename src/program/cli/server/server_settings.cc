@@ -272,11 +272,12 @@ Result<void> check_secret_format(const NamedValue& secret) {
   return {};
 }
 
-Result<void> load_recovery_variable(Variables& variables) {
+Result<void> load_recovery_variable(Variables& variables, ServerSettings& settings) {
   PREDA_TRY(const NamedValue secret, variables.load({crypto::kRecoverySecretVariable}));
   if (secret.text.empty()) return {};
-  if (const auto key = crypto::RecoveryKey::parse(secret.text); !key)
-    return secret.invalid(key.error().detail);
+  const auto key = crypto::RecoveryKey::parse(secret.text);
+  if (!key) return secret.invalid(key.error().detail);
+  settings.startup.supplied_public_key = key->public_key();
   add_bundle_key(crypto::Secret{secret.text});
   return {};
 }
@@ -391,7 +392,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_pools(flags, variables, settings));
   PREDA_CHECK(load_keyring_path(flags, variables, settings));
-  PREDA_CHECK(load_recovery_variable(variables));
+  PREDA_CHECK(load_recovery_variable(variables, settings));
   PREDA_CHECK(load_peers(variables, hostname, settings));
   PREDA_CHECK(load_minio_settings(flags, variables, settings));
   return settings;

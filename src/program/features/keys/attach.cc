@@ -162,9 +162,10 @@ Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, I
   const bool has_export = std::ranges::any_of(report.keys, [](const kms::MasterKey& key) {
     return std::ranges::any_of(key.versions, &kms::KeyVersion::is_exported);
   });
-  if (!has_export && reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) {
-    std::erase_if(health.findings, [](const admin::Finding& finding) {
-      return std::string_view{finding.cause.advice->code} == "keyring_export";
+  if (warns_of_unsaved_secret(*host, *shared)) {
+    std::erase_if(health.findings, [has_export](const admin::Finding& finding) {
+      const std::string_view code = finding.cause.advice->code;
+      return code == "keyring_on_drive" || (code == "keyring_export" && !has_export);
     });
   }
   co_return feature_health(health);

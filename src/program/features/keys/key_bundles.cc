@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 
 #include "drives/node_saver.h"
@@ -36,7 +37,8 @@ class BundlePolicyTask final : public PeriodicTask {
                                            &shard::DriveInfo::state);
     if (std::exchange(failed_drives_, failed) != failed && !host_.saver.bundle().key_id().empty())
       host_.saver.wake();
-    if (recovery_.is_new_cluster() != false || recovery_.kit().exists()) co_return Result<void>{};
+    if (recovery_.is_new_cluster() != false || !host_.saver.bundle().public_keys.empty())
+      co_return Result<void>{};
     const auto policy = co_await fetch_policy(host_.env.clock.now() + 5s);
     if (policy) host_.saver.set_policy(*policy);
     co_return Result<void>{};
@@ -96,7 +98,7 @@ Task<Result<FeatureHealth>> check_key_files(const Host* host, const Shared* shar
     if (!node.keyring.exposure.empty()) exposed[node.keyring.exposure].insert(node.name);
     if (node.keyring.trusts_several_cas) rotating.insert(node.name);
   }
-  if (reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) exposed.clear();
+  if (warns_of_unsaved_secret(*host, *shared)) exposed.clear();
   for (const auto& [reason, names] : exposed)
     health.findings.push_back(
         {{.advice = &kDriveRevealsKeysAdvice},
@@ -106,6 +108,22 @@ Task<Result<FeatureHealth>> check_key_files(const Host* host, const Shared* shar
         {{.advice = &kTwoAuthoritiesAdvice},
          fmt::format("more than one CA is trusted by {}", fmt::join(rotating, ", "))});
   co_return health;
+}
+
+Task<Result<void>> replace_and_wipe(Blocking* threads, std::string path,
+                                    Task<Result<void>> replace) {
+  using Previous = std::shared_ptr<const drives::PreviousKeyFile>;
+  auto open = [path]() -> Result<Previous> {
+    return std::make_shared<const drives::PreviousKeyFile>(path);
+  };
+  PREDA_CO_TRY(Previous previous, co_await run_blocking(*threads, std::move(open)));
+  PREDA_CO_CHECK(co_await std::move(replace));
+  auto wipe = [file = std::move(previous)]() -> Result<void> {
+    file->wipe();
+    return {};
+  };
+  (void)co_await run_blocking(*threads, std::move(wipe));
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -124,12 +142,14 @@ std::vector<kms::KeyringLocation> with_bundle(const Host& host,
   for (kms::KeyringLocation& location : locations) {
     if (bundle.withholds_keys() && !location.drive.empty())
       location.role = kms::KeyringLocation::Role::source;
+    Blocking* const threads = location.access ? &location.access->threads() : &host.env.blocking;
+    if (host.options.config.is_saved_on_drives)
+      location.wipe_after = std::bind_front(replace_and_wipe, threads, location.path);
     const bool is_plain = bundle.has_plain_keyrings();
     if (!is_plain) location.bundle_key_id = bundle.key_id_for(location.path);
     // A plaintext keyring stays until the metadata shows that no object depends on it.
     const bool is_known = bundle.has_drive_key() || bundle.policy != drives::BundlePolicy::unknown;
     if (!is_plain && (!bundle.has_run() || !is_known)) continue;
-    Blocking* const threads = location.access ? &location.access->threads() : &host.env.blocking;
     location.convert = [threads, path = location.path, id = location.bundle_key_id] {
       return run_blocking(*threads, [path, id] { return drives::convert_key_file(path, id); });
     };
@@ -139,8 +159,6 @@ std::vector<kms::KeyringLocation> with_bundle(const Host& host,
 
 void describe_key_files(const Host& host, const Shared& shared, kms::KeyringStatus& status) {
   if (!shared.recovery->problem().empty()) status.problems.push_back(shared.recovery->problem());
-  // The disk of the configuration has the keys by design, and other findings cover the rest.
-  if (reports_recovery_secret(host, shared)) status.is_on_drive = false;
   status.exposure = host.saver.bundle().exposure();
   status.trusts_several_cas = host.saver.trusts_several_cas();
 }

@@ -11,12 +11,15 @@ namespace predastore::features {
 namespace {
 
 constexpr cluster::Advice kKeyringExportAdvice{
-    "keyring_export", "Export the keyring, and store the file away from the nodes.",
-    "kms export FILE"};
+    "keyring_export",
+    "Save a recovery secret, which also restores later keys. An export is in plaintext, and must "
+    "be repeated after each new key.",
+    "secret create"};
 constexpr cluster::Advice kKeyringOnDriveAdvice{
     "keyring_on_drive",
-    "Set kms.keyring to a path on another device, or use Vault. Then rotate the keys, and retire "
-    "the old versions.",
+    "Set kms.keyring to a path on another device, or use Vault. With `server DIR` and a saved "
+    "recovery secret, you can instead set PREDASTORE_RECOVERY_SECRET_FILE for every start. Then "
+    "rotate the keys, and retire the old versions.",
     "kms status"};
 constexpr cluster::Advice kKeyMissingAdvice{
     "key_missing",

@@ -17,6 +17,13 @@ namespace {
 
 // The public key of a secret that may be lost.
 constexpr meta::Setting<std::string> kUnprovenSecret{"kms/unproven_secret"};
+// By the public key that stayed in effect, or "none": the local file of a secret that did not.
+constexpr meta::Setting<std::string> kDeclinedSecret{"kms/declined_secret/"};
+// In settings::kRecoveryNode, instead of a public key.
+constexpr const char* kKeepsShares = "shares";
+// An older node ignores RecoveryRecord::local_file, and would encrypt its drives.
+constexpr FeatureLevel kLocalSecretLevel = FeatureLevel::twenty_fourth;
+constexpr std::size_t kLocalFileMaxBytes = 4096;
 
 constexpr cluster::Advice kUnprovenSecretAdvice{
     "recovery_secret",
@@ -27,6 +34,23 @@ constexpr cluster::Advice kCreateSecretAdvice{
     "Create the recovery secret unless you have one, and keep it away from the nodes. It takes "
     "effect with `predastore secret confirm FILE`.",
     "secret create"};
+constexpr cluster::Advice kLocalSecretAdvice{
+    "recovery_secret",
+    "Save the secret away from the nodes, enter that copy, and delete the file. If the file is "
+    "lost, run `predastore secret create --replace`.",
+    "secret confirm"};
+constexpr cluster::Advice kDeclinedSecretAdvice{
+    "recovery_secret",
+    "Save the new secret away from the nodes, enter that copy, and delete the file. To keep the "
+    "current secret, enter that one instead.",
+    "secret confirm --replace"};
+constexpr cluster::Advice kKeepsSharesAdvice{
+    "recovery_incomplete",
+    "Set PREDASTORE_RECOVERY_SECRET_FILE for every start of the node, which keeps all keys "
+    "encrypted. Or accept plaintext keys on that disk: run `predastore secret confirm "
+    "--decrypt-keys` on the node."};
+constexpr cluster::Advice kReplacedVariableAdvice{
+    "recovery_incomplete", "Restart the node with the new secret in PREDASTORE_RECOVERY_SECRET."};
 constexpr cluster::Advice kConfirmPeerSecretAdvice{
     "recovery_secret", "Save the cluster secret away from the nodes, and enter that copy.",
     "secret confirm"};
@@ -46,6 +70,7 @@ constexpr cluster::Advice kReplacedPeerSecretAdvice{
 struct SecretParts {
   const Host& host;
   Shared& shared;
+  bool may_decrypt_home = false;  // the operator's consent, which ends with the process
 };
 using SecretCall = admin::FeatureCall<SecretParts>;
 
@@ -72,30 +97,66 @@ std::vector<kms::KeyringLocation> kit_locations(const Host& host) {
   return locations;
 }
 
-// A peer's files must open with the secret in its environment, and with the one that replaces it.
+bool reports_recovery_secret(const Host& host, const Shared& shared) {
+  const node::Config& config = host.options.config;
+  if (!config.is_saved_on_drives) return false;
+  return shared.recovery->kit().exists() || !is_demo_node(config);
+}
+
+// The public key of the variable that encrypts the home directory, or empty. A replaced secret
+// counts only if the directory already depends on it.
+std::string locking_key(const SecretParts& parts) {
+  const node::Config& config = parts.host.options.config;
+  const std::string& supplied = config.startup.supplied_public_key;
+  if (parts.may_decrypt_home || !config.startup.bundle_key_id.empty() ||
+      !drives::is_home_on_data_disk(config))
+    return {};
+  const bool is_current = supplied == parts.shared.recovery->kit().record.public_key;
+  return is_current || parts.host.saver.bundle().locks_home ? supplied : "";
+}
+
+// The shares of an older cluster also encrypt the home directory. A drive key alone would not.
+bool keeps_shares(const SecretParts& parts) {
+  const drives::BundleKeeper& bundle = parts.host.saver.bundle();
+  return !bundle.has_drive_key() && bundle.public_keys.empty() && bundle.has_encrypted_home() &&
+         parts.host.options.config.startup.bundle_key_id.empty() && !parts.may_decrypt_home &&
+         locking_key(parts).empty();
+}
+
+// The files must open with the secret in the node's environment, and with the one that replaces it.
 std::vector<std::string> recipients_of_drive_key(const SecretParts& parts) {
-  const node::StartupOptions& startup = parts.host.options.config.startup;
   const kms::RecoveryRecord& record = parts.shared.recovery->kit().record;
-  if (startup.bundle_key_id.empty()) return {record.public_key};
-  if (!record.has_replaced(startup.recovery_public_key)) return {startup.recovery_public_key};
-  return {startup.recovery_public_key, record.public_key};
+  const std::string& peer = parts.host.options.config.startup.recovery_public_key;
+  const std::string locking = locking_key(parts);
+  const std::string& own = locking.empty() ? peer : locking;
+  if (own.empty() || own == record.public_key) return {record.public_key};
+  if (locking.empty() && !record.has_replaced(own)) return {own};  // it is about to be confirmed
+  return {own, record.public_key};
 }
 
 void instruct_saver(const SecretParts* parts) {
   if (!parts->host.options.config.is_saved_on_drives) return;
   const kms::KitKeeper& keeper = *parts->shared.recovery;
-  if (keeper.kit().exists()) {
-    parts->host.saver.set_public_keys(recipients_of_drive_key(*parts));
+  if (keeper.kit().is_secret_saved()) {
+    if (keeps_shares(*parts)) return;
+    const bool locks_home = !locking_key(*parts).empty();
+    parts->host.saver.set_public_keys(recipients_of_drive_key(*parts), locks_home);
   } else if (keeper.is_new_cluster() == true) {
     parts->host.saver.set_policy(drives::BundlePolicy::awaits_secret);
   }
 }
 
-bool has_encrypted_key_files(const SecretParts* parts) {
-  if (!parts->host.options.config.is_saved_on_drives) return true;
+std::string state_of_drives(const SecretParts* parts) {
   const kms::KitKeeper& keeper = *parts->shared.recovery;
-  return keeper.problem().empty() &&
-         parts->host.saver.bundle().is_protected_by(keeper.kit().record.public_key);
+  const std::string& current = keeper.kit().record.public_key;
+  if (!parts->host.options.config.is_saved_on_drives) return current;
+  if (keeps_shares(*parts)) return kKeepsShares;
+  return keeper.problem().empty() && parts->host.saver.bundle().is_protected_by(current) ? current
+                                                                                         : "";
+}
+
+std::string declined_id(const kms::RecoveryKit& kit) {
+  return kit.exists() ? kit.record.public_key : "none";
 }
 
 Task<Result<api::RecoverySecret>> describe_secret(const SecretParts* parts, kms::RecoveryKit kit,
@@ -104,6 +165,9 @@ Task<Result<api::RecoverySecret>> describe_secret(const SecretParts* parts, kms:
   const std::string text = kms::encode_kit(kit);
   body.kit = to_base64(as_bytes(text));
   body.peer_public_key = parts->host.options.config.startup.recovery_public_key;
+  const node::Config& config = parts->host.options.config;
+  std::vector<std::string>& with_shares = body.nodes_with_shares.emplace();
+  if (keeps_shares(*parts)) with_shares.push_back(config.node_name);
   if (!kit.exists()) co_return body;
   const std::string ca_pem = co_await parts->shared.recovery->load_ca_certificate();
   body.has_ca = ca_pem.empty() || kit.has_authority(ca_pem);
@@ -113,43 +177,87 @@ Task<Result<api::RecoverySecret>> describe_secret(const SecretParts* parts, kms:
   for (const NodeRecord& member : members) {
     const std::pair done{meta::settings::id_of(member.node), kit.record.public_key};
     if (std::ranges::count(reports, done) == 0) body.pending_nodes.push_back(member.name);
+    const std::pair waits{done.first, std::string{kKeepsShares}};
+    if (member.node != config.node_id && std::ranges::count(reports, waits) > 0)
+      with_shares.push_back(member.name);
   }
+  std::ranges::sort(with_shares);
   std::ranges::sort(body.pending_nodes);
   co_return body;
+}
+
+void add_secret_warning(FeatureHealth& health, const cluster::Advice& advice, std::string text) {
+  health.findings.push_back({{.advice = &advice}, std::move(text)});
+}
+
+void warn_of_nodes(const SecretParts& parts, const kms::RecoveryRecord& record,
+                   api::RecoverySecret state, FeatureHealth& health) {
+  const node::Config& config = parts.host.options.config;
+  if (!state.has_ca)
+    add_secret_warning(health, kSecretLacksCaAdvice, "the recovery secret does not restore the CA");
+  for (const std::string& name : state.nodes_with_shares.value_or(std::vector<std::string>{})) {
+    std::erase(state.pending_nodes, name);
+    add_secret_warning(
+        health, kKeepsSharesAdvice,
+        fmt::format("the drives of {} keep their key shares, because the recovery secret would "
+                    "decrypt the key files on the disk of its configuration",
+                    name));
+  }
+  if (!state.pending_nodes.empty())
+    add_secret_warning(health, kSecretPendingAdvice,
+                       fmt::format("the drives of {} do not use the recovery secret yet",
+                                   fmt::join(state.pending_nodes, ", ")));
+  if (record.has_replaced(config.startup.recovery_public_key))
+    add_secret_warning(
+        health, kReplacedPeerSecretAdvice,
+        fmt::format("node {} runs with a replaced cluster secret", config.node_name));
+  if (record.has_replaced(locking_key(parts)))
+    add_secret_warning(
+        health, kReplacedVariableAdvice,
+        fmt::format("node {} runs with a replaced recovery secret, which still opens its drives",
+                    config.node_name));
 }
 
 Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Instant deadline) {
   FeatureHealth health;
   if (!reports_recovery_secret(parts->host, parts->shared)) co_return health;
-  const auto warn = [&health](const cluster::Advice& advice, std::string text) {
-    health.findings.push_back({{.advice = &advice}, std::move(text)});
-  };
   kms::KitKeeper& keeper = *parts->shared.recovery;
-  const std::string& own = parts->host.options.config.startup.recovery_public_key;
   PREDA_CO_TRY(const kms::RecoveryKit kit, co_await keeper.fetch_kit(deadline));
-  if (!kit.exists()) {
-    if (own.empty()) {
-      warn(kCreateSecretAdvice,
-           "no recovery secret is saved: backups lack the keys, and stolen drives can reveal them");
+  PREDA_CO_TRY(const auto declined,
+               co_await kDeclinedSecret.get(parts->host.meta, deadline, declined_id(kit)));
+  if (!kit.is_secret_saved()) {
+    if (const auto file = kit.exists() ? kit.record.local_file : declined) {
+      add_secret_warning(
+          health, kLocalSecretAdvice,
+          fmt::format("the only known copy of the recovery secret is {}, on a node's own disk. "
+                      "The drives therefore keep their copy of the keys, and stolen drives can "
+                      "reveal them{}",
+                      *file, kit.exists() ? "" : ". Backups lack the keys"));
+    } else if (parts->host.options.config.startup.recovery_public_key.empty()) {
+      add_secret_warning(
+          health, kCreateSecretAdvice,
+          "no recovery secret is saved: backups lack the keys, and stolen drives can reveal them");
     } else if (keeper.is_new_cluster() == false) {
-      warn(kConfirmPeerSecretAdvice,
-           "the cluster secret is not confirmed as the recovery secret, so backups lack the keys");
+      add_secret_warning(
+          health, kConfirmPeerSecretAdvice,
+          "the cluster secret is not confirmed as the recovery secret, so backups lack the keys");
     }
     co_return health;
   }
+  if (declined)
+    add_secret_warning(
+        health, kDeclinedSecretAdvice,
+        fmt::format("the recovery secret was NOT replaced, because the only known copy of the new "
+                    "secret is {}, on a node's own disk",
+                    *declined));
   PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(parts->host.meta, deadline));
   if (unproven == kit.record.public_key)
-    warn(kUnprovenSecretAdvice,
-         "the recovery secret may be lost, because a key that it restores was declared lost. The "
-         "drives and new backups still need that secret");
-  PREDA_CO_TRY(const auto state, co_await describe_secret(parts, kit, deadline));
-  if (!state.has_ca) warn(kSecretLacksCaAdvice, "the recovery secret does not restore the CA");
-  if (!state.pending_nodes.empty())
-    warn(kSecretPendingAdvice, fmt::format("the drives of {} do not use the recovery secret yet",
-                                           fmt::join(state.pending_nodes, ", ")));
-  if (kit.record.has_replaced(own))
-    warn(kReplacedPeerSecretAdvice, fmt::format("node {} runs with a replaced cluster secret",
-                                                parts->host.options.config.node_name));
+    add_secret_warning(
+        health, kUnprovenSecretAdvice,
+        "the recovery secret may be lost, because a key that it restores was declared lost. The "
+        "drives and new backups still need that secret");
+  PREDA_CO_TRY(auto state, co_await describe_secret(parts, kit, deadline));
+  warn_of_nodes(*parts, kit.record, std::move(state), health);
   co_return health;
 }
 
@@ -170,14 +278,56 @@ Result<kms::SecretConfirmation> parse_confirmation(const api::ConfirmSecret& req
              !ca->name.empty() || ca->certificate.empty()) {
     return make_error(ErrorCode::InvalidArgument, "\"ca\" is not a wrapped CA");
   }
+  if (request.local_file &&
+      (request.local_file->empty() || request.local_file->size() > kLocalFileMaxBytes ||
+       request.saved == true || request.decrypt_node))
+    return make_error(ErrorCode::InvalidArgument,
+                      "\"local_file\" must be a path, and excludes \"saved\" and \"decrypt_node\"");
+  wanted.local_file = request.local_file;
+  wanted.is_saved = request.saved == true;
   return wanted;
+}
+
+// A secret that may be lost with a disk of the node never replaces one that is saved.
+Task<Result<bool>> is_declined(const SecretCall& call, const kms::SecretConfirmation* wanted,
+                               const kms::RecoveryKit* kit) {
+  if (!wanted->local_file || wanted->public_key == kit->record.public_key) co_return false;
+  if (kit->is_secret_saved()) co_return true;
+  PREDA_CO_TRY(const bool is_reached,
+               co_await call.meta.has_reached(kLocalSecretLevel, call.deadline()));
+  co_return !is_reached;
 }
 
 Task<Result<api::RecoverySecret>> confirm_recovery_secret(const SecretCall& call,
                                                           api::ConfirmSecret request) {
+  const node::Config& config = call.feature.host.options.config;
+  kms::KitKeeper& keeper = *call.feature.shared.recovery;
   PREDA_CO_TRY(kms::SecretConfirmation wanted, parse_confirmation(request));
-  PREDA_CO_CHECK(
-      co_await call.feature.shared.recovery->confirm(std::move(wanted), call.deadline(20s)));
+  if (request.decrypt_node && request.decrypt_node != config.node_name)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("the request reached node {}, which can decrypt only its own "
+                                     "key files. Start node {}, and repeat the command there",
+                                     config.node_name, *request.decrypt_node));
+  // The drives of a peer open with its cluster secret until it starts with another one.
+  if (!config.startup.recovery_public_key.empty()) wanted.local_file.reset();
+  PREDA_CO_TRY(const kms::RecoveryKit kit, co_await keeper.fetch_kit(call.deadline()));
+  PREDA_CO_TRY(const bool declines, co_await is_declined(call, &wanted, &kit));
+  const std::string id = declined_id(kit);
+  if (declines) {
+    const std::string file = wanted.local_file.value_or("");
+    PREDA_CO_CHECK(co_await kDeclinedSecret.put(call.meta, file, call.deadline(), id));
+    co_return co_await get_recovery_secret(call);
+  }
+  const bool ends_warning = wanted.is_saved || wanted.public_key != kit.record.public_key;
+  PREDA_CO_CHECK(co_await keeper.confirm(std::move(wanted), call.deadline(20s)));
+  if (request.decrypt_node) {
+    call.feature.may_decrypt_home = true;
+    instruct_saver(&call.feature);
+  }
+  PREDA_CO_TRY(const auto declined, co_await kDeclinedSecret.get(call.meta, call.deadline(), id));
+  if (declined && ends_warning) {
+    PREDA_CO_CHECK(co_await kDeclinedSecret.clear(call.meta, call.deadline(), id));
+  }
   co_return co_await get_recovery_secret(call);
 }
 
@@ -210,7 +360,7 @@ void attach_recovery_secret(Registry& registry, const Host& host, Shared& shared
                                            config.startup.recovery_public_key,
                                            [&host] { return kit_locations(host); },
                                            std::bind_front(instruct_saver, &parts),
-                                           std::bind_front(has_encrypted_key_files, &parts)};
+                                           std::bind_front(state_of_drives, &parts)};
   auto& keeper = registry.create<kms::KitKeeper>(host.env, keeper_parts);
   shared.recovery = &keeper;
   registry.routes(recovery_secret_routes(), parts);
@@ -223,6 +373,7 @@ void attach_recovery_secret(Registry& registry, const Host& host, Shared& shared
 }
 
 void count_kit_as_export(const Shared& shared, kms::MasterKey& key) {
+  if (!shared.recovery->kit().is_secret_saved()) return;
   for (kms::KeyVersion& version : key.versions)
     version.is_exported |= shared.recovery->covers(version.reference);
 }
@@ -245,10 +396,8 @@ Task<Result<void>> record_supplied_keys(const admin::FeatureCall<Shared>& call,
   co_return co_await kUnprovenSecret.clear(call.meta, call.deadline());
 }
 
-bool reports_recovery_secret(const Host& host, const Shared& shared) {
-  const node::Config& config = host.options.config;
-  if (!config.is_saved_on_drives) return false;
-  return shared.recovery->kit().exists() || !is_demo_node(config);
+bool warns_of_unsaved_secret(const Host& host, const Shared& shared) {
+  return reports_recovery_secret(host, shared) && !shared.recovery->kit().is_secret_saved();
 }
 
 bool is_demo_node(const node::Config& config) {

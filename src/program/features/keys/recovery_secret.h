@@ -8,7 +8,7 @@ namespace predastore::features {
 void attach_recovery_secret(Registry& registry, const Host& host, Shared& shared,
                             kms::KeyringProvider& keyring);
 
-// A key that the recovery secret restores needs no export.
+// A key that a saved recovery secret restores needs no export.
 void count_kit_as_export(const Shared& shared, kms::MasterKey& key);
 
 // An operator who gives up a key that the secret restores has probably lost the secret, for which
@@ -18,8 +18,8 @@ Task<Result<void>> record_abandoned_key(const admin::FeatureCall<Shared>& call, 
 Task<Result<void>> record_supplied_keys(const admin::FeatureCall<Shared>& call,
                                         std::vector<std::string> key_ids);
 
-// Whether the findings about the secret replace those about exports and plaintext on drives.
-bool reports_recovery_secret(const Host& host, const Shared& shared);
+// That warning replaces those about exports and plaintext on drives.
+bool warns_of_unsaved_secret(const Host& host, const Shared& shared);
 
 // The nodes of a demo share the CA of their parent directory, and one disk.
 bool is_demo_node(const node::Config& config);

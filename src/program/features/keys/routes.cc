@@ -92,6 +92,9 @@ Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
   PREDA_CO_TRY(const auto is_on,
                co_await meta::settings::kEncryptsByDefault.get(call.meta, call.deadline()));
   api::KmsStatus status{.encryption = is_on == 1, .keys = std::move(list.keys)};
+  const kms::RecoveryKit& kit = call.feature.recovery->kit();
+  status.recovery_secret = kit.exists() ? "local" : "none";
+  if (kit.is_secret_saved()) status.recovery_secret = "saved";
   PREDA_CO_TRY(status.exported_ms,
                co_await meta::settings::kKeyringExportedMs.get(call.meta, call.deadline()));
   for (const kms::NodeKeys& node : report.nodes) status.nodes.push_back(kms_node_body(node));
@@ -187,7 +190,7 @@ Task<Result<api::ResealedSecrets>> reseal_secrets(const KeyCall& call, api::Rese
         fmt::format("the new sealing key does not cover all secrets yet: {}. Correct this, and "
                     "repeat the command",
                     done.error().detail));
-  co_return api::ResealedSecrets{pass.discarded()};
+  co_return api::ResealedSecrets{pass.discarded(), call.feature.recovery->kit().is_secret_saved()};
 }
 
 Task<Result<api::Job>> rotate_master_key(const KeyCall& call, api::RotateMasterKey request) {

@@ -61,7 +61,8 @@ class CertificatePlanner {
     if (!identity_.is_alone) return unauthorized();
     const auto kept = crypto::CertificateAuthority::load(saved("ca.pem"), saved("ca.key"));
     if (kept) return issue(*kept, "the CA on the drives", true);
-    if (identity_.keys.kit.exists() && !options_.recovery_key && options_.keyring_file.empty())
+    if (identity_.keys.kit.is_secret_saved() && !options_.recovery_key &&
+        options_.keyring_file.empty())
       plan_.obstacle = make_error(
           ErrorCode::Unauthorized,
           "the keys of this cluster need its recovery secret. Add --secret-file FILE. Nothing was "

@@ -25,12 +25,14 @@ struct RecoveryRecord {
   std::string public_key{};             // empty: no secret was confirmed
   std::int64_t generation = 0;          // the time of the confirmation in ms, but always rising
   std::vector<std::string> replaced{};  // public keys
+  // The file on a node's own disk that is the only known copy of the secret. From level 24.
+  std::optional<std::string> local_file{};
 
   bool has_replaced(const std::string& key) const;
   std::string encode() const;
   static std::optional<RecoveryRecord> decode(std::string_view text);
 };
-BOOST_DESCRIBE_STRUCT(RecoveryRecord, (), (cluster, public_key, generation, replaced))
+BOOST_DESCRIBE_STRUCT(RecoveryRecord, (), (cluster, public_key, generation, replaced, local_file))
 
 // A master key, a sealing key, or the key of a CA.
 struct KitItem {
@@ -50,6 +52,8 @@ struct RecoveryKit {
   std::vector<KitItem> items{};  // sorted by id
 
   bool exists() const { return !record.public_key.empty(); }
+  // Until then, nothing may depend on the secret, and the drives keep their keys as they are.
+  bool is_secret_saved() const { return exists() && !record.local_file.has_value(); }
   bool has(std::string_view id) const;
   bool has_authority(const std::string& ca_pem) const;  // the first CA of that file
   void add(KitItem item);                               // unless it has the id

@@ -110,9 +110,9 @@ Instant KitKeeper::next_run(Instant now) {
 }
 
 Task<Result<void>> KitKeeper::report_progress(Instant deadline) {
-  if (kit_.exists()) {
-    if (!parts_.has_encrypted_files()) co_return Result<void>{};
-    const std::string current = kit_.record.public_key;
+  if (kit_.is_secret_saved()) {
+    const std::string current = parts_.drive_state();
+    if (current.empty()) co_return Result<void>{};
     const auto& setting = meta::settings::kRecoveryNode;
     const std::string id = meta::settings::id_of(parts_.self);
     PREDA_CO_TRY(const auto reported, co_await setting.get(parts_.meta, deadline, id));
@@ -135,6 +135,8 @@ Task<Result<void>> KitKeeper::confirm(SecretConfirmation request, Instant deadli
   PREDA_CO_CHECK(co_await update(deadline));
   PREDA_CO_CHECK(co_await replace_secret(std::move(request), deadline));
   PREDA_CO_CHECK(co_await update(deadline));
+  quick_runs_ = kQuickKitRuns;
+  wake();
   co_await parts_.keyring.notify_nodes(deadline);
   co_return Result<void>{};
 }
@@ -156,9 +158,13 @@ Task<Result<void>> KitKeeper::replace_secret(SecretConfirmation request, Instant
     if (record.replaced.size() > kReplacedSecretsMax)
       record.replaced.erase(record.replaced.begin());
     record.public_key = request.public_key;
+    next.items.clear();
+  }
+  // The new generation also supersedes the kit files that still name a local file.
+  if (is_new || (request.is_saved && record.local_file)) {
+    record.local_file = request.local_file;
     record.generation = std::max<std::int64_t>(record.generation + 1,
                                                env_.clock.wall_now().time_since_epoch().count());
-    next.items.clear();
   }
   PREDA_CO_TRY(const KeyIds ids, co_await fetch_key_ids(deadline));
   PREDA_CO_CHECK(co_await add_own_keys(&next, &ids));
@@ -202,7 +208,7 @@ Task<Result<void>> KitKeeper::refresh(Instant deadline) {
   restore_keys(next);
   PREDA_CO_CHECK(co_await add_own_keys(&next, &ids));
   PREDA_CO_CHECK(co_await publish(stored, next, deadline));
-  if (next.record.public_key != kit_.record.public_key) {
+  if (next.record.generation != kit_.record.generation) {
     quick_runs_ = kQuickKitRuns;
     wake();
   }

@@ -16,6 +16,8 @@ struct SecretConfirmation {
   std::string expected{};              // the public key that is current; empty if there is none
   std::optional<KitItem> authority{};  // if the server cannot read ca.key
   bool is_forced = false;              // even if the new kit lacks keys that the old one has
+  std::optional<std::string> local_file{};  // of a new secret; see RecoveryRecord
+  bool is_saved = false;                    // ends that state of the current secret
 };
 
 // Keeps the recovery kit complete in the metadata and in the files of one node. Used on the home
@@ -32,8 +34,8 @@ class KitKeeper final : public PeriodicTask {
     std::string ca_file;
     std::string peer_public_key;  // of the cluster secret, which the start has verified
     std::function<std::vector<KeyringLocation>()> locations;
-    std::function<void()> on_refresh;           // kit() and is_new_cluster() are current
-    std::function<bool()> has_encrypted_files;  // for the current secret
+    std::function<void()> on_refresh;          // kit() and is_new_cluster() are current
+    std::function<std::string()> drive_state;  // for settings::kRecoveryNode; empty: in transition
   };
   KitKeeper(Environment env, Parts parts);
 
