@@ -87,6 +87,9 @@ class Encryption(ConsoleTest):
         expect(page.locator(".notice", has_text="has not been exported")).to_contain_text(
             "payroll:2"
         )
+        expect(heading(page, "Recovery secret Not saved")).to_be_visible()
+        expect(page.locator("pre", has_text="predastore secret create")).to_be_visible()
+        expect(page.locator("pre", has_text="kms export")).to_have_count(0)
         review(page, "encryption")
 
         for label, is_on in ("Turn on", True), ("Turn off", False):

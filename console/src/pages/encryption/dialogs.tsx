@@ -40,8 +40,8 @@ export function RotateDialog({ name, onChange, onClose }: DialogProps & { name: 
       onClose={onClose}
     >
       <p>
-        A job rewraps the bucket keys with a new version. Objects are not rewritten, and clients are not interrupted.
-        Unless the key is in Vault, export the keyring again afterwards.
+        A job rewraps the bucket keys with a new version. Objects are not rewritten, and clients are not interrupted. A
+        saved recovery secret also restores the new version, unless the key is in Vault.
       </p>
       <Command words={["predastore", "kms", "rotate", name]} />
     </FormDialog>

@@ -6,7 +6,6 @@ import {
   Button,
   Card,
   type Column,
-  Command,
   Empty,
   ErrorNotice,
   Loaded,
@@ -21,6 +20,7 @@ import {
 import { capitalize, formatCount, formatTime } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { CreateKeyDialog, DefaultDialog, RotateDialog } from "./dialogs";
+import { RecoverySecret } from "./RecoverySecret";
 
 type Status = Schema<"KmsStatus">;
 
@@ -31,7 +31,7 @@ const VERSION_COLUMNS: Column<Schema<"MasterKeyVersion">>[] = [
     cell: (row) => <Badge tone={row.state === "current" ? "success" : "neutral"}>{capitalize(row.state)}</Badge>,
   },
   { header: "Provider", cell: (row) => capitalize(row.provider) },
-  { header: "Exported", cell: (row) => (row.exported === undefined ? "–" : row.exported ? "Yes" : "No") },
+  { header: "Backed up", cell: (row) => (row.exported === undefined ? "–" : row.exported ? "Yes" : "No") },
   { header: "Created", cell: (row) => formatTime(row.created_ms) },
   { header: "Bucket keys", kind: "number", cell: (row) => formatCount(row.bucket_keys) },
 ];
@@ -72,7 +72,6 @@ export function EncryptionPage() {
 }
 
 function KeyStatus({ status, onChange }: { status: Status; onChange: () => void }) {
-  const hasKeyring = status.keys.some((key) => key.versions.some((row) => row.exported !== undefined));
   if (status.keys.length === 0) {
     return (
       <Card flush>
@@ -102,11 +101,7 @@ function KeyStatus({ status, onChange }: { status: Status; onChange: () => void 
       <Card title="Nodes" flush>
         <Table label="Nodes" columns={NODE_COLUMNS} rows={status.nodes} rowKey={(node) => node.name} />
       </Card>
-      {hasKeyring && (
-        <Card title="Backup" description="Encrypted objects cannot be read without the keyring.">
-          <Command title="Export it with an operator certificate" words={["predastore", "kms", "export", "FILE"]} />
-        </Card>
-      )}
+      <RecoverySecret status={status} />
     </>
   );
 }
