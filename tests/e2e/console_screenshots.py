@@ -12,6 +12,7 @@ import harness
 from console_browser import button, console_url, expect, field, go, new_page, sign_in
 from harness import KIB, MIB, Pattern
 from iam_clients import allow, client, outcome
+from keyrings import confirm_secret
 
 IMAGES = harness.ROOT / "docs" / "images"
 VIEWPORT = {"width": 1360, "height": 850}
@@ -31,7 +32,7 @@ def populate(cluster):
     ring = json.loads(cluster.run("ring", "show", "--output", "json", "--dir", cluster.dir).stdout)
     cluster.run("ring", "apply", "--sum", ring["staged"]["sum"], "--dir", cluster.dir)
     cluster.run("cluster", "set", "--name", "Berlin", "--dir", cluster.dir)
-    cluster.run("kms", "export", cluster.base / "exported", "--dir", cluster.dir)
+    confirm_secret(cluster.run_admin, cluster.base / "secret")
     s3 = cluster.boto3()
     for bucket in ("backups", "logs", "media"):
         s3.create_bucket(Bucket=bucket)

@@ -10,6 +10,7 @@ from console_browser import button, confirm, expect, fact, field, go, link, revi
 from console_machine import Machine
 from console_storage import StorageTest, route
 from iam_clients import outcome
+from keyrings import confirm_secret
 from s3_store import Store
 
 UTC = datetime.UTC
@@ -22,21 +23,24 @@ def rows(page, table):
 class Protection(StorageTest):
     cluster_class = Machine
 
-    def test_a_missing_keyring_export_is_visible_until_it_is_made(self):
+    def test_a_missing_recovery_secret_is_visible_until_it_is_saved(self):
         self.put(self.bucket("sealed"), {"a": b"a"}, ServerSideEncryption="AES256")
         page = self.open()
-        expect(fact(page, "Keyring export")).to_contain_text("Not exported")
+        expect(fact(page, "Recovery secret")).to_contain_text("Not saved")
         expect(fact(page, "Metadata backup")).to_contain_text("Not scheduled")
         expect(page.locator(".problems li", has_text="secret create").first).to_be_visible()
         expect(page.locator(".health.tone-warning")).to_be_visible()
         expect(link(page, "Encryption")).to_have_attribute("title", "Needs attention")
         review(page, "overview-protection")
-        self.command("kms", "export", self.cluster.base / "exported")
+        confirm_secret(
+            lambda *words: self.cluster.run(*words, "--dir", self.cluster.dir),
+            self.cluster.base / "secret",
+        )
         self.command("cluster", "set", "--name", "Berlin 1")
         session = f"{self.url()}session"
         harness.wait_for("the name is read", lambda: "Berlin" in page.request.get(session).text())
         page.reload()
-        expect(fact(page, "Keyring export")).to_contain_text("ago")
+        expect(fact(page, "Recovery secret")).to_contain_text("Restores all keys")
         expect(page.locator(".cluster-name")).to_have_text("Cluster Berlin 1")
 
     def test_a_disabled_user_and_its_key_are_labelled(self):
@@ -163,7 +167,7 @@ class Protection(StorageTest):
         actions = ["s3:ListBucket", "predastore:GetStatus", "predastore:ListTargets"]
         page = self.open("overview", self.user("monitor", {"Action": actions, "Resource": "*"}))
         expect(fact(page, "Standby")).to_contain_text("None")
-        expect(fact(page, "Keyring export")).to_have_count(0)
+        expect(fact(page, "Recovery secret")).to_have_count(0)
         go(page, "notifications")
         expect(page.get_by_text("No targets")).to_be_visible()
         expect(button(page, "Add target")).to_have_count(0)

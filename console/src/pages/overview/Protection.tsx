@@ -6,6 +6,7 @@ import type { Status } from "../../api/status";
 import { Badge, Card, Facts, type Tone, TONE_ICONS } from "../../components";
 import { capitalize, formatAge, formatDuration, plural, sentence } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
+import { secretSummary } from "../encryption/RecoverySecret";
 import { contactTone } from "../standby/Followers";
 
 type Summary = [tone: Tone, label: string, detail: string];
@@ -18,7 +19,7 @@ export function Protection({ status, isStale }: { status: Status; isStale: boole
   const backup = useSummary("GetBackupSchedule", (signal) =>
     api.get("/v1/meta/backup/schedule", { signal }).then(backupSummary),
   );
-  const keyring = useSummary("GetKmsStatus", (signal) => api.get("/v1/kms", { signal }).then(keyringSummary));
+  const secret = useSummary("GetKmsStatus", (signal) => api.get("/v1/kms", { signal }).then(secretSummary));
   const replication = useSummary("ListReplication", (signal) =>
     api.get("/v1/replication", { signal }).then(replicationSummary),
   );
@@ -37,7 +38,7 @@ export function Protection({ status, isStale }: { status: Status; isStale: boole
           item("Scrub", scrub, /^(scrub_|drive_suspect|data_damaged)/),
           item("Metadata journal", journalSummary(status), /^metadata_journal/),
           item("Metadata backup", backup, /^metadata_backup/),
-          item("Keyring export", keyring, /^(keyring_export|recovery_incomplete)/),
+          item("Recovery secret", secret, /^recovery_(secret|incomplete)/),
           item("Standby", standbySummary(status), /standby/),
           item("Replication", replication, /^replication_/),
         ]}
@@ -85,16 +86,6 @@ function backupSummary({ schedule, last }: Schema<"BackupState">): Summary {
   const age = last.made_ms > 0 ? `Last backup ${formatAge(last.made_ms)}` : "No backup recorded";
   if (!schedule) return ["neutral", "Not scheduled", age];
   return last.problem ? ["danger", "Failing", age] : [last.made_ms > 0 ? "success" : "info", "Scheduled", age];
-}
-
-function keyringSummary({ keys, exported_ms: exportedMs }: Schema<"KmsStatus">): Summary {
-  const versions = keys
-    .flatMap((key) => key.versions)
-    .filter(({ provider, state }) => provider === "keyring" && state !== "retired");
-  if (versions.length === 0) return ["neutral", "No keys", "The keyring has no master key"];
-  const missing = versions.filter(({ exported }) => !exported).length;
-  if (missing > 0) return ["warning", "Not exported", `${plural(missing, "key version")} without an export`];
-  return ["success", "Exported", exportedMs === undefined ? "Recovery secret or export" : formatAge(exportedMs)];
 }
 
 function standbySummary({ standby, standbys, leader }: Status): Summary {
