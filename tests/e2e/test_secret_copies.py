@@ -100,6 +100,8 @@ class PackagedServer(PageTest):
     def test_the_secret_is_on_another_disk(self):
         self.shell.mount_disk("mnt/safe")
         self.install()
+        in_memory = "mount -t tmpfs none /run; predastore secret create /run/secret"
+        self.assertIn(LOCAL, self.shell.run(in_memory))
         output = self.follow_page()
         self.assertIn("the recovery secret is confirmed", output)
         self.assertIn("The recovery secret restores it", output)

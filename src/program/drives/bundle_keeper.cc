@@ -101,9 +101,10 @@ BundleKeeper::BundleKeeper(Blocking& threads, const node::Config& config)
   has_drive_key_ = crypto::process_bundle_keys().find(file.key_id).has_value();
   if (!has_drive_key_) return;
   key_id_ = file.key_id;
-  const bool was_peer = file.plain.empty() && !is_saved_config(config.path);
-  is_home_locked_ = locks_home =
-      config.startup.bundle_key_id.empty() && (file.locks_home.has_value() || was_peer);
+  // An adoption adds `plain` to a locked file, and the next start may have no variable.
+  if (!file.plain.empty() || !config.startup.bundle_key_id.empty()) return;
+  const bool was_peer = !is_saved_config(config.path);
+  is_home_locked_ = locks_home = file.locks_home.has_value() || was_peer;
 }
 
 // Only a node that gets its secret from a variable has a key that its home directory lacks.

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "crypto/key_files.h"
 #include "drives/saved_files.h"
 #include "env/config_files.h"
 #include "env/host.h"
@@ -87,6 +88,24 @@ TEST_F(BundleKeeperTest, a_peer_encrypts_only_what_downgrades_and_mirrors_allow)
     EXPECT_FALSE(keeper.has_plain_keyrings());
     EXPECT_EQ(keeper.exposure().empty(), policy == encrypt || policy == awaits_secret);
   }
+}
+
+TEST_F(BundleKeeperTest, an_adopted_home_stays_readable_without_the_variable) {
+  node::Config config;
+  config.path = home_ + "/" + kHomeConfigFile;
+  config.is_saved_on_drives = true;
+  ProductionHost host{1};
+  const auto encrypts_home = [&](const std::string& drive_key) {
+    std::ofstream{home_ + "/" + crypto::kDriveKeyFile} << drive_key;
+    const BundleKeeper keeper{host.environment().blocking, config};
+    return keeper.has_encrypted_home();
+  };
+  crypto::DriveKeyFile locked;
+  locked.key_id = id_;
+  locked.all_ids.push_back(id_);
+  locked.locks_home = true;
+  EXPECT_TRUE(encrypts_home(crypto::encode_drive_key(locked)));
+  EXPECT_FALSE(encrypts_home(crypto::drive_key_for_home(home_)));
 }
 
 class DriveKeyPlan : public ::testing::Test {

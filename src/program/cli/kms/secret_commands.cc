@@ -75,15 +75,16 @@ std::set<std::uint64_t> disks_of_node(const node::Config& config) {
   return disks;
 }
 
-// The path of a file on a disk of the node or on its root file system, which in a container is
-// temporary. A terminal, a pipe and a here-document are no such file.
+// The path of a file on a disk of the node, or on a file system that a restart or a new container
+// may clear. A terminal, a pipe and a here-document are no such file.
 std::optional<std::string> find_local_file(const node::Config& config, const std::string& file) {
   const std::string path = file == "-" ? "/proc/self/fd/0" : file;
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink == 0)
     return std::nullopt;
-  const std::uint64_t disk = identify_disk(path).disk;
-  if (!disks_of_node(config).contains(disk) && disk != disk_of_path("/")) return std::nullopt;
+  std::set<std::uint64_t> disks = disks_of_node(config);
+  for (const char* const directory : {"/", "/tmp", "/run"}) disks.insert(disk_of_path(directory));
+  if (!disks.contains(identify_disk(path).disk)) return std::nullopt;
   return drives::resolved_path(path);
 }
 

@@ -149,7 +149,8 @@ Task<Result<void>> KitKeeper::replace_secret(SecretConfirmation request, Instant
   RecoveryRecord& record = next.record;
   const bool is_new = request.public_key != record.public_key;
   if (is_new) {
-    if (request.expected != record.public_key)
+    // The caller may have read the record before the current secret was known to be saved.
+    if (request.expected != record.public_key || (request.local_file && stored.is_secret_saved()))
       co_return make_error(ErrorCode::Conflict, "another recovery secret has just been confirmed");
     if (next.exists()) record.replaced.push_back(record.public_key);
     if (!parts_.peer_public_key.empty() && !record.has_replaced(parts_.peer_public_key))
