@@ -5,6 +5,8 @@ import "./styles/controls.css";
 import "./styles/content.css";
 import { render } from "preact";
 import { App } from "./app/App";
+import { watchDeclaredSettings } from "./app/applyFile";
 
+watchDeclaredSettings();
 const root = document.getElementById("app");
 if (root) render(<App />, root);

@@ -27,11 +27,18 @@ export function checkSession(status: number): void {
   if (status === 401 && csrfToken.get() !== "") sessionExpired.set(true);
 }
 
+export type SendOptions = Omit<RequestInit, "headers"> & { headers?: Record<string, string> };
+type Observer = (url: string, init: SendOptions, perform: () => Promise<Response>) => Promise<Response>;
+
+/** Runs around every request of `send`. */
+export const requestObserver = new Store<Observer>((_url, _init, perform) => perform());
+
 /** `fetch` within the session. `url` is relative to the page. It throws only if there is no response. */
-export async function send(
-  url: string,
-  init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {},
-): Promise<Response> {
+export function send(url: string, init: SendOptions = {}): Promise<Response> {
+  return requestObserver.get()(url, init, () => fetchInSession(url, init));
+}
+
+async function fetchInSession(url: string, init: SendOptions): Promise<Response> {
   let response: Response;
   try {
     response = await fetch(url, { cache: "no-store", ...init, headers: { ...csrfHeaders(), ...init.headers } });

@@ -8,7 +8,7 @@ import { Message } from "./Message";
 interface Toast {
   id: number;
   message: ComponentChildren;
-  failed: boolean;
+  tone: "success" | "warning" | "danger";
 }
 
 const VISIBLE_MS = 5000;
@@ -20,28 +20,34 @@ function dismiss(id: number): void {
   toasts.set(toasts.get().filter((entry) => entry.id !== id));
 }
 
-function show(message: ComponentChildren, failed: boolean): number {
-  toasts.set([...toasts.get().filter((entry) => entry.failed), { id: ++nextId, message, failed }].slice(-VISIBLE_MAX));
+function show(message: ComponentChildren, tone: Toast["tone"]): number {
+  const lasting = toasts.get().filter((entry) => entry.tone !== "success");
+  toasts.set([...lasting, { id: ++nextId, message, tone }].slice(-VISIBLE_MAX));
   return nextId;
 }
 
 /** Confirms a completed change. */
 export function toast(message: ComponentChildren): void {
-  const id = show(message, false);
+  const id = show(message, "success");
   setTimeout(() => dismiss(id), VISIBLE_MS);
 }
 
 /** Reports a failure that has no form to appear in. It stays until it is dismissed. */
 export function toastError(error: unknown): void {
-  show(<Message text={toError(error).message} />, true);
+  show(<Message text={toError(error).message} />, "danger");
+}
+
+/** Reports a side effect of a completed change. It stays until it is dismissed. */
+export function toastWarning(text: string): void {
+  show(<Message text={text} />, "warning");
 }
 
 export function Toasts() {
   return (
     <div class="toasts" role="status">
-      {useStore(toasts).map(({ id, message, failed }) => (
-        <div key={id} class={`toast tone-${failed ? "danger" : "success"}`}>
-          <Icon name={failed ? "error" : "success"} size={18} />
+      {useStore(toasts).map(({ id, message, tone }) => (
+        <div key={id} class={`toast tone-${tone}`}>
+          <Icon name={tone === "danger" ? "error" : tone} size={18} />
           <p>{message}</p>
           <Button variant="ghost" small icon="close" label="Dismiss" onClick={() => dismiss(id)} />
         </div>

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "access/bucket/bucket_access.h"
+#include "admin/apply_file/routes.h"
 #include "admin/checks/assessment.h"
 #include "admin/session_access.h"
 #include "base/parse.h"
@@ -49,10 +50,11 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern,
 std::vector<Route> core_routes() {
   std::vector<Route> table;
   for (const auto section :
-       {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
-        heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
-        option_routes(), class_routes(), pool_routes(), lifecycle_routes(), restore_routes(),
-        activity_routes(), placement_routes(), permission_routes(), bucket_routes()})
+       {status_routes(),    key_routes(),         account_routes(),  identity_routes(),
+        job_routes(),       heal_routes(),        topology_routes(), drive_routes(),
+        metadata_routes(),  certificate_routes(), option_routes(),   class_routes(),
+        pool_routes(),      lifecycle_routes(),   restore_routes(),  activity_routes(),
+        placement_routes(), permission_routes(),  bucket_routes(),   apply_file_routes()})
     table.insert(table.end(), section.begin(), section.end());
   return table;
 }
@@ -118,7 +120,10 @@ Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std
   const bool is_shared = row.options.is_shared && call.caller.identity != nullptr;
   const auto invoke = [&] { return row.invoke(row, call, std::move(body)); };
   auto handling = is_shared ? shared_responses_.fetch(row, invoke) : invoke();
-  auto response = co_await std::move(handling);
+  const bool warns = has_apply_file() && call.caller.identity == nullptr;
+  auto running =
+      warns ? warn_about_declared_settings(row, call, std::move(handling)) : std::move(handling);
+  auto response = co_await std::move(running);
   if (row.method != "GET" && !row.options.is_read_only) shared_responses_.invalidate();
   if (response && response->status == 0) response->status = row.options.status;
   co_return response;

@@ -35,6 +35,7 @@ class Dispatcher {
 
   // Any loop.
   std::span<const Route> routes() const { return services_.routes; }
+  bool has_apply_file() const { return services_.load_apply_file != nullptr; }
   RouteMatch find_route(std::string_view method, std::string_view path) const {
     return admin::find_route(routes(), method, path);
   }

@@ -7,6 +7,7 @@
 
 #include "access/access_keys.h"
 #include "access/identity/access_cache.h"
+#include "admin/apply_file/node_file.h"
 #include "admin/drive_call.h"
 #include "admin/health.h"
 #include "cluster/health/health_survey.h"
@@ -63,6 +64,8 @@ struct Services {
   std::function<Task<Result<void>>(Instant deadline)> check_sweep{};
   // See repair::JournalCheck.
   std::function<Task<Result<void>>(NodeId, Instant deadline)> check_journal{};
+  // The file as it is now, or else as it was last applied. Null if the node watches none.
+  std::function<Task<NodeFile>()> load_apply_file{};
 };
 
 }  // namespace predastore::admin

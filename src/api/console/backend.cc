@@ -114,6 +114,7 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
       .node = options_.node_name,
       .version = std::string{build_name()},
       .cluster = sessions_.cluster_name().value_or(options_.cluster_tag)};
+  if (parts_.dispatcher.has_apply_file()) user.has_apply_file = true;
   if (identity.type == access::Identity::Type::root) user.name = user.type = "root";
   if (identity.session == nullptr) {
     user.access_key_id = identity.access_key_id;

@@ -150,6 +150,8 @@ struct ApplyFile {
   Content applied{};
   std::string read_error{};
   std::string apply_error{};
+  std::vector<std::string> differences{};  // the declared settings that have other values
+  bool is_latest = true;                   // no node has applied another file since
 };
 
 // Settings from the environment of `predastore server`: docs/reference/configuration.md.
@@ -157,6 +159,9 @@ struct StartupOptions {
   std::optional<RootKey> root_key{};
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
   std::shared_ptr<ApplyFile> apply_file{};  // null unless the manifest is from a regular file
+  std::string apply_path{};
+  // PREDASTORE_BUCKETS alone. While the file is absent or empty, the manifest is this very object.
+  ApplyFile::Content variable_buckets{};
   ApplyFile::Content current_manifest() const {
     return apply_file ? apply_file->applied : manifest;
   }

@@ -17,7 +17,17 @@ constexpr cluster::Advice kRevokedSecretAdvice{
     "Replace or remove the key in the environment or the apply file. A changed environment needs a "
     "restart."};
 constexpr cluster::Advice kApplyFileAdvice{
-    "apply_file", "Correct the file, and check it with `predastore apply FILE --dry-run`."};
+    "apply_file",
+    "Correct the file, and check it with `predastore apply FILE --preview-edit`. If it needs a "
+    "resource that was removed by hand, `predastore apply FILE` creates that again."};
+constexpr cluster::Advice kChangedByHandAdvice{
+    "apply_file_differs",
+    "A restart changes nothing. Write the current settings into the file, or restore the declared "
+    "ones with `predastore apply FILE`. Preview that with --dry-run."};
+constexpr cluster::Advice kOtherFileAdvice{
+    "apply_file_outdated",
+    "Give all nodes the same apply file. Until then, this node reverts nothing."};
+constexpr std::size_t kFileDifferencesMax = 10;
 constexpr cluster::Advice kUndeclaredPublicAdvice{
     "undeclared_public",
     "Removing a line does not withdraw access. Write `public = false` for the bucket, or declare "
@@ -93,6 +103,25 @@ class UndeclaredPublicWatch final : public PeriodicTask {
   std::string last_;  // the bucket that was read last
 };
 
+void add_file_differences(const node::ApplyFile& file, const std::string& node_name,
+                          FeatureHealth& health) {
+  const std::vector<std::string>& texts = file.differences;
+  if (texts.empty()) return;
+  if (!file.is_latest) {
+    health.findings.push_back(
+        {{.node = node_name, .advice = &kOtherFileAdvice},
+         "node " + node_name + " has another apply file than the one that was applied last"});
+    return;
+  }
+  const cluster::ProblemCause cause{.node = node_name, .advice = &kChangedByHandAdvice};
+  for (std::size_t i = 0; i < std::min(texts.size(), kFileDifferencesMax); ++i)
+    health.findings.push_back({cause, texts[i]});
+  if (texts.size() > kFileDifferencesMax)
+    health.findings.push_back(
+        {cause, fmt::format("{} more resources differ from the apply file of node {}",
+                            texts.size() - kFileDifferencesMax, node_name)});
+}
+
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const auto state, co_await host->identities.latest(deadline));
   const node::Config& config = host->options.config;
@@ -117,6 +146,7 @@ Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadli
       health.findings.push_back(
           {{.node = config.node_name, .advice = &kApplyFileAdvice},
            "the apply file of node " + config.node_name + " is not applied: " + problem});
+    add_file_differences(*file, config.node_name, health);
   }
   co_return health;
 }

@@ -12,6 +12,7 @@
 #include "node/local_node.h"
 #include "node/node.h"
 #include "node/node_parts.h"
+#include "node/startup/apply_file_watch.h"
 #include "raft/copies/copies.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
@@ -240,6 +241,8 @@ void Node::attach_features() {
 }
 
 admin::Services Node::admin_services() {
+  std::function<Task<admin::NodeFile>()> load_file;
+  if (config().startup.apply_file) load_file = std::bind_front(load_apply_file, env_, &config());
   return {.env = env_,
           .meta = meta(),
           .view = view(),
@@ -259,7 +262,8 @@ admin::Services Node::admin_services() {
           .bucket_rs = [this] { return rs(); },
           .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get()),
           .check_sweep = std::bind_front(features::check_sweep, features().journal, &meta()),
-          .check_journal = std::bind_front(&Node::check_journal_left, this)};
+          .check_journal = std::bind_front(&Node::check_journal_left, this),
+          .load_apply_file = std::move(load_file)};
 }
 
 void Node::open_view() {

@@ -119,6 +119,11 @@ Task<Result<AccessKey>> AccessKeys::set_enabled(std::string id, bool is_enabled,
   AccessKey key;
   Edit edit = [&](Transaction& transaction) -> Result<void> {
     PREDA_CHECK(act_as(transaction, caller));
+    // An apply file that has disabled the key could otherwise enable it again.
+    if (const auto stored = get_key(transaction.state(), id);
+        stored && !is_enabled && !(*stored)->is_mirrored()) {
+      PREDA_CHECK(revoke_secret(transaction, (*stored)->key()));
+    }
     PREDA_TRY(key, modify_key(transaction, id, {}, is_enabled));
     return {};
   };

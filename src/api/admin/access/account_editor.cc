@@ -17,6 +17,20 @@ using access::Record;
 
 constexpr int kPolicyVersionsKept = 5;
 
+Error other_owner_error(const access::AccessState& state, const access::pb::AccessKey& key,
+                        const std::string& wanted) {
+  const Record* owner = state.find_by_id(key.user());
+  if (owner == nullptr)
+    return make_error(ErrorCode::Conflict,
+                      "access key " + key.id() + " belongs to the root user. Use a new id");
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("access key {0} belongs to another user, {1}, and cannot move to {2}. Name {1} "
+                  "as its user, or use a new key id. To rename the user, first run `aws iam "
+                  "update-user --user-name {1} --new-user-name {2}`",
+                  key.id(), owner->entity().name(), wanted));
+}
+
 }  // namespace
 
 Result<const Record*> get_named_entity(const access::AccessState& state, Entity::Kind kind,
@@ -91,6 +105,8 @@ Result<const Record*> AccountEditor::put_key(const std::string& id,
 
   if (settings.user) {
     PREDA_TRY(const Record* user, get(Entity::USER, *settings.user));
+    if (stored && key.user() != user->entity().id())
+      return other_owner_error(state(), key, *settings.user);
     key.set_user(user->entity().id());
   } else if (is_root) {
     key.clear_user();

@@ -15,6 +15,7 @@
 #include "admin/access/bucket_plan.h"
 #include "admin/access/followed_entries.h"
 #include "admin/access/sso_settings.h"
+#include "admin/apply_file/settings.h"
 #include "admin/buckets/bucket_update.h"
 #include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
@@ -115,12 +116,12 @@ class DeclaredBucket {
     if (exists_) {
       PREDA_CO_TRY(change, co_await fetch_update());
     }
-    PREDA_CO_CHECK(about_entry("bucket", name_, change.declare(settings_)));
+    PREDA_CO_CHECK(about_entry("bucket", name_, declare(change)));
     if (!exists_) stored_.bucket = change.bucket();
     differences_.push_back(change.compare(settings_));
     auto checked = co_await change.check(&target_.buckets, account_, targets, target_.deadline());
     if (!checked) checked.error().detail.insert(0, "bucket " + name_ + ": ");
-    if (checked && exists_) co_await preview_rules(change, previews_end);
+    if (checked && exists_ && target_.previews_rules) co_await preview_rules(change, previews_end);
     co_return checked;
   }
 
@@ -165,7 +166,7 @@ class DeclaredBucket {
     }
     if (!has_data_settings(settings_)) co_return Result<void>{};
     PREDA_CO_TRY(BucketUpdate change, co_await fetch_update());
-    PREDA_CO_CHECK(change.declare(settings_));
+    PREDA_CO_CHECK(declare(change));
     co_return co_await change.store(&target_.buckets, account_, target_.deadline());
   }
 
@@ -182,6 +183,13 @@ class DeclaredBucket {
   }
 
  private:
+  Result<void> declare(BucketUpdate& change) const {
+    if (target_.withdrawals == nullptr) return change.declare(settings_);
+    const auto& rules = target_.withdrawals->rules;
+    return change.declare(settings_,
+                          rules.contains(name_) ? rules.at(name_) : std::set<std::string>{});
+  }
+
   Error still_importing() const {
     return make_error(ErrorCode::InvalidArgument,
                       "bucket " + name_ + " is being imported. Finish the import first");
@@ -354,6 +362,19 @@ Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest)
   return {};
 }
 
+// A declaration revokes no secret, so `key enable` or a return to the file undoes this.
+Result<void> disable_withdrawn_keys(access::Transaction& transaction, const ApplyTarget& target) {
+  if (target.withdrawals == nullptr) return {};
+  for (const std::string& id : target.withdrawals->keys) {
+    const auto stored = access::get_key(transaction.state(), id);
+    if (!stored || (*stored)->is_mirrored()) continue;
+    access::pb::AccessKey key = (*stored)->key();
+    key.set_is_enabled(false);
+    PREDA_CHECK(about_entry("key", id, access::update_key(transaction, std::move(key))));
+  }
+  return {};
+}
+
 Task<Result<void>> plan_declared_buckets(const ApplyTarget& target,
                                          std::vector<DeclaredBucket>& buckets,
                                          const DeclaredStorage& storage,
@@ -407,6 +428,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     const AccountEditor editor{edited, owner->account.id};
     PREDA_CHECK(put_declared_sso(edited, owner->account.id, manifest));
     PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
+    PREDA_CHECK(disable_withdrawn_keys(edited, target));
     applied = compare_identities(edited, owner->account.id, manifest);
     for (const DeclaredBucket& bucket : buckets) {
       PREDA_CHECK(bucket.add_changes(edited.state(), applied));
@@ -450,9 +472,13 @@ Result<void> add_missing_identities(access::Transaction& transaction, api::Manif
   remove_existing(access::Entity::POLICY, manifest.policies);
   remove_existing(access::Entity::GROUP, manifest.groups);
   remove_existing(access::Entity::USER, manifest.users);
-  std::erase_if(manifest.keys, [&editor](const auto& each) {
+  const auto lacks_user = [&](const std::optional<std::string>& user) {
+    return user && !editor.get(access::Entity::USER, *user) &&
+           find_entry(manifest.users, *user) == nullptr;
+  };
+  std::erase_if(manifest.keys, [&](const auto& each) {
     return access::get_key(editor.state(), each.first).has_value() ||
-           access::was_key_revoked(editor.state(), each.first);
+           lacks_user(each.second.user) || access::was_key_revoked(editor.state(), each.first);
   });
   return put_identities(editor, manifest);
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 
 #include "access/identity/access_cache.h"
@@ -12,6 +14,12 @@ class ClusterView;
 
 namespace predastore::admin {
 
+// What has left a node's apply file, and gets disabled.
+struct Withdrawals {
+  std::set<std::string> keys{};
+  std::map<std::string, std::set<std::string>> rules{};  // lifecycle rules, by bucket
+};
+
 struct ApplyTarget {
   Environment env;
   meta::MetaService& buckets;
@@ -21,6 +29,9 @@ struct ApplyTarget {
   std::string account = api::kFirstAccount;
   access::IdentityPtr caller{};                // of a console session
   const cluster::ClusterView* view = nullptr;  // without it, no pool switches from nodes to drives
+  // Set for an edit of a node's file. Lifecycle rules that neither it nor the manifest names stay.
+  const Withdrawals* withdrawals = nullptr;
+  bool previews_rules = true;  // counts the objects that changed lifecycle rules select
 
   Instant deadline() const { return env.clock.now() + 10s; }  // of one step
 };
@@ -33,7 +44,8 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                                                  const api::Manifest& declared);
 
 // For a promoted standby: creates the declared identities that the first account lacks. The others
-// stay as the source left them, because the source may have applied a newer manifest.
+// stay as the source left them, because the source may have applied a newer manifest. A key needs
+// its user in the account or in the manifest.
 Result<void> add_missing_identities(access::Transaction& transaction, api::Manifest manifest);
 
 // The ids of the keys that the manifest would make valid with a revoked secret.

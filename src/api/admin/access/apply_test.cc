@@ -154,6 +154,17 @@ TEST_F(ApplyManifest, a_file_can_return_to_a_secret_that_it_has_replaced) {
   }
 }
 
+TEST_F(ApplyManifest, a_file_can_return_to_a_secret_that_was_disabled_and_enabled_again) {
+  ASSERT_TRUE(apply());
+  for (const bool is_enabled : {false, true})
+    ASSERT_TRUE(run(here_.keys().set_enabled(key_.id, is_enabled, soon())));
+  for (const std::string& secret : {std::string{"second-secret"}, key_.secret}) {
+    manifest_.keys[0].second.secret_access_key = secret;
+    EXPECT_FALSE(apply()->revoked_keys);
+    EXPECT_EQ(lookup(here_, key_).identity->secret.reveal(), secret);
+  }
+}
+
 TEST_F(ApplyManifest, another_accounts_bucket_is_rejected) {
   ASSERT_TRUE(apply());
   target_.account = "111111111111";

@@ -167,6 +167,13 @@ struct AppliedChange {
 };
 BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name, details, previews))
 
+struct UndeclaredResources {
+  std::string kind{};  // One of: keys, users, groups, policies, buckets, lifecycle rules.
+  std::vector<std::string> names{};  // The first ten. A rule is BUCKET/ID.
+  std::uint64_t count = 0;
+};
+BOOST_DESCRIBE_STRUCT(UndeclaredResources, (), (kind, names, count))
+
 struct AppliedChanges {
   std::vector<AppliedChange> changes{};
   // The keys whose declared secret was not installed or enabled, because it is revoked.
@@ -176,8 +183,11 @@ struct AppliedChanges {
   std::optional<std::vector<std::string>> followed{};
   // How the declared resources still differ from the manifest afterwards.
   std::optional<std::vector<AppliedChange>> kept{};
+  // Only for a dry run: what exists in the account, and is not in the manifest.
+  std::optional<std::vector<UndeclaredResources>> undeclared{};
 };
-BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes, revoked_keys, account_disabled, followed, kept))
+BOOST_DESCRIBE_STRUCT(AppliedChanges, (),
+                      (changes, revoked_keys, account_disabled, followed, kept, undeclared))
 
 // Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and
 // none of them, the caller is a user that has no other policy.

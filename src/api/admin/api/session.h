@@ -23,11 +23,12 @@ struct SessionUser {
   std::string cluster{};                         // The cluster's name, or else the start of its id.
   std::optional<std::string> key_description{};  // Only if the user was generated for the key.
   std::optional<std::uint32_t> key_days{};       // How long a person's keys work after a sign-in.
+  std::optional<bool> has_apply_file{};          // True if the node has one.
 };
 BOOST_DESCRIBE_STRUCT(SessionUser, (),
                       (name, type, arn, account_id, account_name, access_key_id, csrf_token,
                        expires_ms, actions, s3_url, region, share_seconds_max, node, version,
-                       cluster, key_description, key_days))
+                       cluster, key_description, key_days, has_apply_file))
 
 struct SignInProvider {
   std::string id{};

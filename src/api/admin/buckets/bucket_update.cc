@@ -33,7 +33,7 @@ void assign_distinct_ids(auto& rules) {
   }
 }
 
-// Keeps the state, so that a restart does not enable a rule that an operator has disabled.
+// A disabled rule stays disabled, unless its settings say otherwise.
 auto& reset_rule(auto& configuration, const std::string& id) {
   const auto stored = find_rule(configuration.rules, id);
   if (stored == configuration.rules.end()) return add_rule(configuration, id);
@@ -172,13 +172,16 @@ Result<void> BucketUpdate::load(const meta::BucketWithDocuments& stored) {
   return {};
 }
 
-Result<void> BucketUpdate::declare(const api::BucketSettings& settings) {
+Result<void> BucketUpdate::declare(const api::BucketSettings& settings,
+                                   const std::optional<std::set<std::string>>& withdrawn) {
   PREDA_CHECK(declare_protection(settings));
   if (settings.lifecycle) {
     // An omitted rule must stop deleting, but it may be an S3 client's, so it is not removed.
     for (lifecycle::Rule& rule : after_.lifecycle.rules) {
       const auto has_id = [&rule](const auto& entry) { return entry.first == rule.id; };
-      if (std::ranges::none_of(*settings.lifecycle, has_id)) rule.is_enabled = false;
+      if (withdrawn ? withdrawn->contains(rule.id)
+                    : std::ranges::none_of(*settings.lifecycle, has_id))
+        rule.is_enabled = false;
     }
     PREDA_CHECK(declare_rules("lifecycle", after_.lifecycle, *settings.lifecycle));
   }

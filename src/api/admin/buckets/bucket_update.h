@@ -1,5 +1,8 @@
 #pragma once
 
+#include <optional>
+#include <set>
+
 #include "admin/access/differences.h"
 #include "admin/buckets/rule_settings.h"
 #include "env/environment.h"
@@ -23,8 +26,10 @@ class BucketUpdate {
   static Task<Result<BucketUpdate>> fetch(meta::MetaService* meta, std::string name,
                                           Instant deadline);
 
-  // Both are pure. Discard the update after an error. declare() removes no rule.
-  Result<void> declare(const api::BucketSettings& settings);
+  // Both are pure. Discard the update after an error. declare() removes no rule. It disables the
+  // lifecycle rules that `settings.lifecycle` omits, or only the `withdrawn` ones.
+  Result<void> declare(const api::BucketSettings& settings,
+                       const std::optional<std::set<std::string>>& withdrawn = {});
   Result<void> change_rule(std::string_view verb, const api::ChangeBucketRule& request);
 
   // These include the planned changes.

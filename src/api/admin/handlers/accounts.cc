@@ -6,6 +6,7 @@
 #include "admin/access/apply.h"
 #include "admin/access/explain.h"
 #include "admin/access/requests.h"
+#include "admin/access/undeclared.h"
 #include "base/text.h"
 
 namespace predastore::admin {
@@ -73,6 +74,10 @@ Task<Result<api::AppliedChanges>> apply_to_account(const Call& call, api::Manife
                            call.region, call.parameters[0], call.caller.identity, &call.view};
   auto applied = co_await apply_manifest(target, manifest);
   call.invalidate_buckets();
+  if (applied && manifest.dry_run) {
+    PREDA_CO_TRY(auto undeclared, co_await find_undeclared(target, manifest));
+    if (!undeclared.empty()) applied->undeclared = std::move(undeclared);
+  }
   co_return with_admin_error(std::move(applied));
 }
 

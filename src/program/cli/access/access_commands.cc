@@ -1,7 +1,9 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "admin/api/apply_file.h"
 #include "base/text.h"
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
@@ -95,8 +97,21 @@ int confirm_declared_deletions(const AccessArguments& given, api::Manifest manif
   return fail(kExitFailed, "the file was not applied. Pass --yes to skip the question");
 }
 
-int apply_file(const AccessArguments& given, const std::string& file, bool is_dry_run,
+void print_undeclared(const std::vector<api::UndeclaredResources>& undeclared) {
+  (void)std::fflush(stdout);
+  fmt::print(stderr, "note: these exist, are not in the file, and stay as they are:\n");
+  for (const api::UndeclaredResources& each : undeclared) {
+    const std::uint64_t more = each.count - std::min<std::uint64_t>(each.count, each.names.size());
+    fmt::print(stderr, "  {}: {}{}\n", each.kind, fmt::join(each.names, ", "),
+               more > 0 ? fmt::format(" and {} more", more) : "");
+  }
+}
+
+int apply_file(const AccessArguments& given, const std::string& file, bool is_dry_run, bool is_edit,
                bool is_confirmed) {
+  if (is_edit && given.account != api::kFirstAccount)
+    return fail(kExitUsage, "a node's apply file is for the first account. Omit --account");
+  is_dry_run = is_dry_run || is_edit;
   Variables variables = Variables::of_process();
   PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(file, variables));
   if (encode_json(manifest) == encode_json(api::Manifest{}))
@@ -108,20 +123,22 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
     if (const int code = confirm_declared_deletions(given, manifest); code != kExitOk) return code;
   }
   manifest.dry_run = is_dry_run;
-  return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
-      .print(given.cluster, [&](const api::AppliedChanges& applied) {
-        for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
-          fmt::print(stderr,
-                     "warning: the secret of key {} is revoked. Declare a new secret, with "
-                     "`enabled = true` if the key is disabled\n",
-                     id);
-        if (applied.account_disabled.value_or(false))
-          fmt::print(stderr,
-                     "warning: account {0} is disabled, so its keys do not work. To enable it, run "
-                     "`predastore account enable {0}`\n",
-                     given.account);
-        fmt::print("{}", differences_text(applied, is_dry_run));
-      });
+  const auto reply = is_edit ? call_cluster(given.cluster, api::kPreviewApplyFile, {}, manifest)
+                             : call_cluster(given.cluster, api::kApply, {given.account}, manifest);
+  return reply.print(given.cluster, [&](const api::AppliedChanges& applied) {
+    for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
+      fmt::print(stderr,
+                 "warning: the secret of key {} is revoked. Declare a new secret, with "
+                 "`enabled = true` if the key is disabled\n",
+                 id);
+    if (applied.account_disabled.value_or(false))
+      fmt::print(stderr,
+                 "warning: account {0} is disabled, so its keys do not work. To enable it, run "
+                 "`predastore account enable {0}`\n",
+                 given.account);
+    fmt::print("{}", differences_text(applied, is_dry_run));
+    if (applied.undeclared) print_undeclared(*applied.undeclared);
+  });
 }
 
 }  // namespace
@@ -156,8 +173,10 @@ void add_access_commands(Command& root) {
   apply["FILE"].non_empty();
   const bool& is_dry_run =
       apply.flag("--dry-run", "Validate the file and print the changes without applying them");
+  const bool& is_edit = apply.flag(
+      "--preview-edit", "Print what a node would do if FILE replaced its own apply file");
   apply.runs(
-      apply_file, file, is_dry_run,
+      apply_file, file, is_dry_run, is_edit,
       apply.flag("--yes",
                  "Confirm lifecycle rules that delete existing objects, to skip the question"));
   apply.in_account();
@@ -166,9 +185,12 @@ void add_access_commands(Command& root) {
       "[keys.ID], [targets.NAME], [classes.NAME], [pools.NAME] and [sso]. No resource is\n"
       "deleted, and an invalid file changes nothing. The output lists each difference of a\n"
       "declared resource, including the settings that stay because the file omits them.\n\n"
+      "This command restores every declared setting. A node with PREDASTORE_APPLY applies only\n"
+      "the edits of its file, and disables the keys and lifecycle rules that leave it.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
-      "    predastore apply access.toml");
+      "    predastore apply access.toml\n"
+      "    predastore apply next.toml --preview-edit");
 }
 
 }  // namespace predastore::cli

@@ -68,6 +68,7 @@ RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std
     return {fail(is_unreachable ? kExitUnreachable : kExitFailed, response.error().detail)};
   }
   if (response->status >= 400) return {fail(response->exit_code(), response->message())};
+  if (!response->warning.empty()) fmt::print(stderr, "warning: {}\n", printable(response->warning));
   std::string json = printable_json(response->body);
   if (api::Empty any; response->status != 204 && !decode_json(json, any))
     return {fail(kExitFailed, "the admin API returned invalid JSON. Check the server's log")};

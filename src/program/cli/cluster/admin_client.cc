@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 
+#include "admin/api/apply_file.h"
 #include "admin/api/status.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
@@ -200,6 +201,7 @@ Task<Attempt> try_node(Environment env, http::ClientOptions options, node::NodeE
   auto response = co_await (*client)->fetch(std::move(head), std::move(bytes), kAnswerMaxBytes);
   if (!response) co_return Attempt{std::move(response).error(), !is_read};
   AdminAnswer answer{response->head.status, std::string{response->body.text()}};
+  answer.warning = response->head.headers.get(api::kWarningHeader);
   // The message is often about another node, as in "connection refused at the peer's address".
   if (answer.status == 503)
     co_return Attempt{make_error(ErrorCode::Unavailable,

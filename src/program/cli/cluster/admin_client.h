@@ -40,6 +40,7 @@ std::string status_json(const node::Config& config, const StatusAnswer& answer);
 struct AdminAnswer {
   unsigned status = 0;
   std::string body;
+  std::string warning{};
   std::string error() const;    // what an answer above 399 says
   std::string message() const;  // the same for people, without the name of the error code
   int exit_code() const;        // of an answer above 399

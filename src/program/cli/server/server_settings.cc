@@ -126,20 +126,28 @@ Result<void> add_declared_buckets(NamedValue list, admin::api::Manifest& manifes
   return {};
 }
 
+Result<node::ApplyFile::Content> with_variable_buckets(admin::api::Manifest manifest,
+                                                       const NamedValue& buckets,
+                                                       node::ApplyFile::Content of_variable) {
+  if (encode_json(manifest) == encode_json(admin::api::Manifest{})) return of_variable;
+  PREDA_CHECK(add_declared_buckets(buckets, manifest));
+  return std::make_shared<const admin::api::Manifest>(std::move(manifest));
+}
+
 // Null for standard input and pipes, which can be read only once.
-std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path,
+std::shared_ptr<node::ApplyFile> watched_apply_file(const node::StartupOptions& startup,
                                                     const Variables& variables,
-                                                    const NamedValue& buckets,
-                                                    node::ApplyFile::Content applied) {
+                                                    const NamedValue& buckets) {
+  const std::string& path = startup.apply_path;
   std::error_code ignored;
   if (path.empty() || path == "-" || std::filesystem::is_other(path, ignored)) return nullptr;
   auto file = std::make_shared<node::ApplyFile>();
-  file->applied = std::move(applied);
-  file->load = [path, variables, buckets]() -> Result<node::ApplyFile::Content> {
+  file->applied = startup.manifest;
+  file->load = [path, variables, buckets,
+                of_variable = startup.variable_buckets]() -> Result<node::ApplyFile::Content> {
     Variables copy = variables;
     PREDA_TRY(auto manifest, load_manifest(path, copy, load_regular_input));
-    PREDA_CHECK(add_declared_buckets(buckets, manifest));
-    return std::make_shared<const admin::api::Manifest>(std::move(manifest));
+    return with_variable_buckets(std::move(manifest), buckets, of_variable);
   };
   return file;
 }
@@ -161,21 +169,20 @@ Result<void> load_declarations(const ServerFlags& flags,
                                node::StartupOptions& startup) {
   PREDA_TRY(const NamedValue buckets,
             variables.load({"PREDASTORE_BUCKETS", "MINIO_DEFAULT_BUCKETS"}));
-  admin::api::Manifest manifest;
-  const auto load = [&]() -> Result<void> {
-    if (!flags.apply_file.empty()) {
-      PREDA_TRY(manifest, load_manifest(flags.apply_file, variables));
-    }
-    return add_declared_buckets(buckets, manifest);
-  };
-  const Result<void> loaded = load();
-  if (!loaded) manifest = admin::api::Manifest{};
-  if (!flags.apply_file.empty() || !manifest.buckets.empty())
-    startup.manifest = std::make_shared<const admin::api::Manifest>(std::move(manifest));
-  startup.apply_file = watched_apply_file(flags.apply_file, variables, buckets, startup.manifest);
-  if (loaded) return {};
-  admin::api::Manifest of_variable;  // no edit of the file could correct its errors
+  admin::api::Manifest of_variable;
   PREDA_CHECK(add_declared_buckets(buckets, of_variable));
+  if (flags.apply_file.empty() && of_variable.buckets.empty()) return {};
+  startup.apply_path = flags.apply_file;
+  startup.variable_buckets = std::make_shared<const admin::api::Manifest>(std::move(of_variable));
+  const auto load = [&]() -> Result<node::ApplyFile::Content> {
+    if (flags.apply_file.empty()) return startup.variable_buckets;
+    PREDA_TRY(auto manifest, load_manifest(flags.apply_file, variables));
+    return with_variable_buckets(std::move(manifest), buckets, startup.variable_buckets);
+  };
+  const Result<node::ApplyFile::Content> loaded = load();
+  startup.manifest = loaded ? *loaded : std::make_shared<const admin::api::Manifest>();
+  startup.apply_file = watched_apply_file(startup, variables, buckets);
+  if (loaded) return {};
   if (startup.apply_file == nullptr || !is_node_restart(flags, directories)) return loaded.error();
   const std::string& report = loaded.error().detail;
   startup.apply_file->read_error = report.substr(0, report.find('\n'));

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "admin/access/apply.h"
+#include "admin/apply_file/edits.h"
 #include "copy/source/source_lease.h"
 #include "features/features.h"
 #include "features/standby/routes.h"
@@ -64,8 +64,10 @@ Task<Result<void>> run_standby_and_apply(const Host* host, const standby::Contro
   if (!snapshot.outcome || !snapshot.outcome->is_promoted || snapshot.outcome->rewound_to_ms != 0 ||
       snapshot.demotion)
     co_return Result<void>{};
-  const access::Edit edit = [&manifest](access::Transaction& transaction) {
-    return admin::add_missing_identities(transaction, *manifest);
+  PREDA_CO_TRY(const auto deferred, co_await admin::fetch_deferred_identities(
+                                        &host->meta, *manifest, mirror.deadline()));
+  const access::Edit edit = [&deferred](access::Transaction& transaction) {
+    return admin::add_missing_identities(transaction, deferred);
   };
   const Result<void> added = co_await host->identities.change(edit, mirror.deadline());
   if (added || added.error().code != ErrorCode::InvalidArgument) co_return added;

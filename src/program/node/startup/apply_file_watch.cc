@@ -3,11 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
-#include <sstream>
 #include <utility>
 
-#include "admin/access/apply.h"
+#include "admin/apply_file/drift.h"
+#include "admin/apply_file/edits.h"
+#include "admin/apply_file/settings.h"
 #include "env/blocking.h"
 #include "node/node.h"
 #include "telemetry/log.h"
@@ -18,14 +18,15 @@ namespace {
 constexpr Duration kApplyFileInterval = 5s;
 constexpr Duration kApplyFileSettleTime = 1s;
 constexpr Duration kRejectedFileRetry = 60s;
-constexpr std::size_t kRuledBucketsMaxBytes = 16 * 1024 * 1024;
+constexpr Duration kComparisonPauseMax = 60s;
+constexpr int kComparisonPauseFactor = 20;  // so comparing a large file takes 5 % of the time
 
 void log_declared_difference(const admin::api::AppliedChange& change) {
   std::vector<std::string> lines = change.details.value_or(std::vector<std::string>{});
   if (change.previews) lines.push_back("previews: " + encode_json(*change.previews));
   const std::string details = fmt::to_string(fmt::join(lines, "; "));
   if (change.action == "keep") {
-    telemetry::log_warn("kept settings that the apply file omits",
+    telemetry::log_warn("kept settings despite an edit of the apply file",
                         {{"kind", change.kind}, {"name", change.name}, {"details", details}});
     return;
   }
@@ -35,74 +36,86 @@ void log_declared_difference(const admin::api::AppliedChange& change) {
                                                     {"details", details}});
 }
 
-// The buckets whose lifecycle rules came from this node's apply file. The note has one per line.
-using RuledBuckets = std::set<std::string>;
-
-Task<RuledBuckets> load_ruled_buckets(Environment env, std::string path) {
-  RuledBuckets names;
-  const auto note = co_await read_file(env.files, std::move(path), kRuledBucketsMaxBytes);
-  if (!note) co_return names;
-  std::istringstream lines{std::string{note->text()}};
-  for (std::string name; std::getline(lines, name);) names.insert(name);
-  co_return names;
+admin::ApplyTarget apply_target_of(Environment env, Node& node) {
+  admin::ApplyTarget target{env, node.meta(), node.access(), node.rs(), node.config().region};
+  target.view = &node.view();
+  return target;
 }
 
-// A full disk must not block a change of the rules.
-Task<void> save_ruled_buckets(Environment env, std::string path, RuledBuckets names) {
-  Buffer text = Buffer::copy_of(fmt::to_string(fmt::join(names, "\n")));
-  const auto saved = co_await write_file_durably(env.files, std::move(path), std::move(text));
-  if (!saved)
-    telemetry::log_warn("failed to record which buckets have declared lifecycle rules",
-                        {{"error", saved.error().to_string()}});
+admin::NodeFile node_file_of(const Config& config, const ApplyFile::Content& content) {
+  const StartupOptions& startup = config.startup;
+  return {config.node_name, startup.apply_path, content, startup.variable_buckets,
+          content == startup.variable_buckets};
 }
 
-void add_ruled_buckets(const admin::api::Manifest& manifest, RuledBuckets& names) {
-  for (const auto& [name, bucket] : manifest.buckets) {
-    if (bucket.lifecycle && !bucket.lifecycle->empty()) names.insert(name);
-  }
+// An empty file differs from one that declares exactly the variable's buckets.
+std::string content_key(const StartupOptions& startup, const ApplyFile::Content& content) {
+  return content == startup.variable_buckets ? std::string{} : encode_json(*content);
 }
 
-// Also removes the buckets that no longer declare a rule from `names`.
-ApplyFile::Content with_removed_rules_disabled(admin::api::Manifest manifest, RuledBuckets& names) {
-  for (auto& [name, bucket] : manifest.buckets) {
-    if (bucket.lifecycle && !bucket.lifecycle->empty()) continue;
-    if (names.erase(name) > 0) bucket.lifecycle.emplace();
-  }
-  return std::make_shared<const admin::api::Manifest>(std::move(manifest));
-}
-
-Task<Result<void>> apply_and_log(Environment env, Node* node, ApplyFile::Content declared) {
-  admin::ApplyTarget target{env, node->meta(), node->access(), node->rs(), node->config().region};
-  target.view = &node->view();
-  PREDA_CO_TRY(const auto applied, co_await admin::apply_manifest(target, *declared));
-  for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
+Result<void> log_applied(const Result<admin::api::AppliedChanges>& applied) {
+  if (!applied) return applied.error();
+  for (const std::string& id : applied->revoked_keys.value_or(std::vector<std::string>{}))
     telemetry::log_warn("ignored a declared secret, because it was revoked. Declare a new secret",
                         {{"access_key_id", id}});
-  std::ranges::for_each(applied.changes, log_declared_difference);
-  if (applied.kept && node->config().startup.apply_file)
-    std::ranges::for_each(*applied.kept, log_declared_difference);
-  co_return Result<void>{};
+  std::ranges::for_each(applied->changes, log_declared_difference);
+  if (const auto& kept = applied->kept) std::ranges::for_each(*kept, log_declared_difference);
+  return {};
+}
+
+// With their settings from the file.
+Task<Result<void>> create_variable_buckets(admin::ApplyTarget target, admin::NodeFile file) {
+  admin::api::Manifest missing;
+  for (const auto& entry : file.manifest->buckets) {
+    if (admin::find_entry(file.of_variable->buckets, entry.first) == nullptr) continue;
+    const auto found = co_await target.buckets.get_bucket(entry.first, target.deadline());
+    if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
+    if (!found) missing.buckets.push_back(entry);
+  }
+  if (missing.buckets.empty()) co_return Result<void>{};
+  auto applied = co_await admin::apply_manifest(target, missing);
+  if (applied) applied->kept.reset();
+  co_return log_applied(applied);
 }
 
 }  // namespace
 
-// Nobody reads the result of a start or reload, so deleting a bucket's last rule must stop that
-// rule. A bucket enters the note before its rules are applied, and leaves it after they are
-// disabled.
-Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Content declared) {
-  const std::shared_ptr<ApplyFile> file = node->config().startup.apply_file;
-  if (!file) co_return co_await apply_and_log(env, node, declared);
-  const std::string path = node->config().data_dir + "/apply.rules";
-  const RuledBuckets noted = co_await load_ruled_buckets(env, path);
-  RuledBuckets before = noted;
-  add_ruled_buckets(*file->applied, before);
-  add_ruled_buckets(*declared, before);
-  if (before != noted) co_await save_ruled_buckets(env, path, before);
-  RuledBuckets after = before;
-  const ApplyFile::Content complete = with_removed_rules_disabled(*declared, after);
-  PREDA_CO_CHECK(co_await apply_and_log(env, node, complete));
-  if (after != before) co_await save_ruled_buckets(env, path, after);
+Task<Result<void>> apply_declared(Environment env, Node* node) {
+  const StartupOptions& startup = node->config().startup;
+  if (startup.apply_file && !startup.apply_file->read_error.empty()) co_return Result<void>{};
+  const admin::ApplyTarget target = apply_target_of(env, *node);
+  const admin::NodeFile file = node_file_of(node->config(), startup.manifest);
+  if (remembers_declarations(startup)) {
+    const auto applied = co_await admin::apply_edits(target, file);
+    PREDA_CO_CHECK(log_applied(applied));
+  }
+  if (file.of_variable != nullptr) {
+    PREDA_CO_CHECK(co_await create_variable_buckets(target, file));
+  }
+  // Without a watch, the status does not report the differences.
+  if (startup.apply_file || !remembers_declarations(startup)) co_return Result<void>{};
+  const auto found = co_await admin::compare_with_file(target, file, {});
+  if (!found) co_return Result<void>{};
+  for (const admin::api::FileDifference& each : *found)
+    telemetry::log_warn("kept a setting that differs from its declaration", {{"text", each.text}});
   co_return Result<void>{};
+}
+
+Task<Result<void>> record_no_earlier_file(Environment env, Node* node) {
+  return admin::record_no_earlier_file(apply_target_of(env, *node), node->config().node_name);
+}
+
+bool remembers_declarations(const StartupOptions& startup) {
+  if (startup.manifest == nullptr) return false;
+  const auto has_setting = [](const auto& bucket) { return bucket.second.is_public.has_value(); };
+  return !startup.apply_path.empty() || std::ranges::any_of(startup.manifest->buckets, has_setting);
+}
+
+Task<admin::NodeFile> load_apply_file(Environment env, const Config* config) {
+  const ApplyFile& file = *config->startup.apply_file;
+  auto read = [&file] { return file.load(); };
+  const Result<ApplyFile::Content> content = co_await run_blocking(env.blocking, std::move(read));
+  co_return node_file_of(*config, content ? *content : file.applied);
 }
 
 ApplyFileWatch::ApplyFileWatch(Environment env, Node& node)
@@ -110,7 +123,7 @@ ApplyFileWatch::ApplyFileWatch(Environment env, Node& node)
       env_(env),
       node_(node),
       file_(*node.config().startup.apply_file),
-      attempted_(encode_json(*file_.applied)),
+      attempted_(content_key(node.config().startup, file_.applied)),
       retry_at_(env.clock.now() + kRejectedFileRetry) {
   if (!file_.read_error.empty())
     telemetry::log_error("failed to read the apply file; serving without it",
@@ -118,18 +131,38 @@ ApplyFileWatch::ApplyFileWatch(Environment env, Node& node)
 }
 
 Task<Result<void>> ApplyFileWatch::run_once() {
+  const StartupOptions& startup = node_.config().startup;
   const ApplyFile::Content first = co_await load();
   const bool retries = !file_.apply_error.empty() && env_.clock.now() >= retry_at_;
-  if (first != nullptr && (retries || encode_json(*first) != attempted_)) {
+  if (first != nullptr && (retries || content_key(startup, first) != attempted_)) {
     // A half-written file can be valid, for example with expire_days = 3 instead of 365.
     const bool is_running = co_await sleep_for(kApplyFileSettleTime);
     if (!is_running) co_return Result<void>{};
     const ApplyFile::Content second = co_await load();
-    if (second != nullptr && encode_json(*second) == encode_json(*first)) co_await apply(second);
+    if (second != nullptr && content_key(startup, second) == content_key(startup, first))
+      co_await apply(second);
   }
   const std::string& problem = file_.read_error.empty() ? file_.apply_error : file_.read_error;
-  if (problem.empty()) co_return Result<void>{};
+  if (problem.empty()) co_return co_await compare();
+  file_.differences.clear();
   co_return make_error(ErrorCode::InvalidArgument, problem);
+}
+
+Task<Result<void>> ApplyFileWatch::compare() {
+  const Instant start = env_.clock.now();
+  if (start < compare_at_) co_return Result<void>{};
+  const admin::ApplyTarget target = apply_target_of(env_, node_);
+  const admin::NodeFile file = node_file_of(node_.config(), file_.applied);
+  PREDA_CO_TRY(const bool is_latest, co_await admin::refresh_history(target, file));
+  PREDA_CO_TRY(const auto found, co_await admin::compare_with_file(target, file, {}));
+  file_.is_latest = is_latest;
+  file_.differences.clear();
+  for (const admin::api::FileDifference& each : found) {
+    if (!each.is_revocation) file_.differences.push_back(each.text);
+  }
+  compare_at_ = start + std::min<Duration>((env_.clock.now() - start) * kComparisonPauseFactor,
+                                           kComparisonPauseMax);
+  co_return Result<void>{};
 }
 
 Task<ApplyFile::Content> ApplyFileWatch::load() {
@@ -147,8 +180,11 @@ Task<ApplyFile::Content> ApplyFileWatch::load() {
 }
 
 Task<void> ApplyFileWatch::apply(ApplyFile::Content content) {
-  attempted_ = encode_json(*content);
-  const Result<void> applied = co_await apply_declared(env_, &node_, content);
+  attempted_ = content_key(node_.config().startup, content);
+  const auto changes = co_await admin::apply_edits(apply_target_of(env_, node_),
+                                                   node_file_of(node_.config(), content));
+  const Result<void> applied = log_applied(changes);
+  compare_at_ = {};
   if (applied) {
     file_.applied = std::move(content);
     file_.apply_error.clear();

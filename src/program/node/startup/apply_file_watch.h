@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "admin/apply_file/node_file.h"
 #include "config/config.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
@@ -10,13 +11,19 @@ namespace predastore::node {
 
 class Node;
 
-// Applies the manifest to the first account, and logs the differences. Errors as of
-// admin::apply_manifest().
-Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Content declared);
+// Applies the edits of the node's file and of PREDASTORE_BUCKETS at a start, and logs them. Errors
+// as of admin::apply_manifest().
+Task<Result<void>> apply_declared(Environment env, Node* node);
+// See admin::record_no_earlier_file().
+Task<Result<void>> record_no_earlier_file(Environment env, Node* node);
+// Whether the node needs a record of what it has declared before.
+bool remembers_declarations(const StartupOptions& startup);
+// See admin::Services::load_apply_file.
+Task<admin::NodeFile> load_apply_file(Environment env, const Config* config);
 
-// Applies the node's apply file when it, or a file that it names, has changed. It compares the
-// content, because Kubernetes replaces a symbolic link. An unchanged file is not applied again, so
-// nodes with different files do not undo each other's changes repeatedly.
+// Applies the edits of the node's apply file when it, or a file that it names, has changed. It
+// compares the content, because Kubernetes replaces a symbolic link. It also finds the declared
+// settings that were changed by hand.
 class ApplyFileWatch : public PeriodicTask {
  public:
   ApplyFileWatch(Environment env, Node& node);
@@ -25,12 +32,14 @@ class ApplyFileWatch : public PeriodicTask {
   Task<Result<void>> run_once() override;
   Task<ApplyFile::Content> load();  // null if the file is invalid
   Task<void> apply(ApplyFile::Content content);
+  Task<Result<void>> compare();
 
   Environment env_;
   Node& node_;
   ApplyFile& file_;
   std::string attempted_;  // the JSON of the last manifest
   Instant retry_at_;       // after an error
+  Instant compare_at_;
 };
 
 }  // namespace predastore::node

@@ -14,6 +14,7 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
 #include "admin/buckets/declared_storage.h"
+#include "admin/targets/target_plan.h"
 #include "base/reason.h"
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
@@ -89,6 +90,9 @@ class Provisioner {
     }
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
+    }
+    if (wanted_.root_key || wanted_.manifest != nullptr) {
+      PREDA_CO_CHECK(co_await note_absent_file());
     }
     if (wanted_.encrypts_by_default.has_value()) {
       PREDA_CO_CHECK(co_await set_encryption(*wanted_.encrypts_by_default));
@@ -218,8 +222,22 @@ class Provisioner {
     co_return Result<void>{};
   }
 
+  // A new cluster, or a node that starts without a file, has no changes by hand that a later file
+  // must respect. A node that cannot store this treats its first file cautiously.
+  Task<Result<void>> note_absent_file() {
+    if (remembers_declarations(wanted_)) {
+      PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
+      PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+      if (!buckets.empty() || has_named_users(*state)) co_return Result<void>{};
+    }
+    Result<void> noted = co_await record_no_earlier_file(env_, &node_);
+    if (!noted && remembers_declarations(wanted_) && admin::is_transient(noted.error()))
+      co_return noted;
+    co_return Result<void>{};
+  }
+
   Task<Result<void>> apply_manifest() {
-    const auto applied = co_await apply_declared(env_, &node_, wanted_.manifest);
+    const auto applied = co_await apply_declared(env_, &node_);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
     co_return Result<void>{};
   }
@@ -231,6 +249,7 @@ class Provisioner {
     const std::string demotion_name{meta::kDemotionName};
     PREDA_CO_TRY(const auto demotion, co_await node_.meta().get_setting(demotion_name, deadline()));
     if (demotion) {
+      if (wanted_.apply_file) wanted_.apply_file->apply_error = error.to_string();
       telemetry::log_warn("failed to apply the declared buckets and users to a demoted cluster",
                           {{"error", error.detail}});
       co_return Result<void>{};

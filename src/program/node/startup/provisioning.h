@@ -9,10 +9,10 @@ namespace predastore::node {
 
 class Node;
 
-// Stores the root key and applies the manifest of Config::startup. Runs before the S3 service
-// opens, and retries until the cluster is available. If that takes long, the S3 port answers
-// liveness probes meanwhile, and everything else with 503. InvalidArgument if a cluster without
-// buckets rejects the manifest.
+// Stores the root key and applies the edits of Config::startup's manifest. Runs before the S3
+// service opens, and retries until the cluster is available. If that takes long, the S3 port
+// answers liveness probes meanwhile, and everything else with 503. InvalidArgument if a cluster
+// without buckets rejects the manifest.
 Task<Result<void>> provision(Environment env, Node* node,
                              std::optional<http::TlsServerOptions> s3_tls);
 

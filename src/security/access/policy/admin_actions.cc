@@ -34,6 +34,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "SetStorageClass", "SetTarget", "SetUser", "ShowRing", "StageRing", "StartImport", "StartJob",
     "StartScrub", "StartStandby", "TestTarget", "TraceRequests", "ValidatePolicy",
     "GetSso", "ListGrantees", "SetSso",
+    "CompareApplyFile", "PreviewApplyFile",
     "VerifyReplication", "VerifyStandby",
 });
 // clang-format on

@@ -36,6 +36,17 @@ const Record* find_key_with(const AccessState& state, DeclaredSecret declared) {
   return stored && (*stored)->key().secret() == declared.secret ? *stored : nullptr;
 }
 
+// The key was valid with this secret, so an operator has undone its revocation.
+void erase_revocations(Transaction& transaction, DeclaredSecret declared) {
+  for (const Record* record :
+       transaction.state().list(fmt::format("{}{}/", records::kRevokedSecrets, declared.key_id))) {
+    const pb::RevokedSecret& revoked = record->stored.revoked();
+    if (revoked.key() == declared.key_id && !record->is_mirrored() &&
+        has_hash_of(revoked, declared))
+      transaction.erase(*record);
+  }
+}
+
 }  // namespace
 
 bool has_hash_of(const pb::RevokedSecret& revoked, DeclaredSecret declared) {
@@ -67,24 +78,32 @@ bool was_key_revoked(const AccessState& state, std::string_view key_id) {
       [key_id](const Record* record) { return record->stored.revoked().key() == key_id; });
 }
 
+Result<void> revoke_secret(Transaction& transaction, const pb::AccessKey& key) {
+  const DeclaredSecret declared{key.id(), key.secret()};
+  if ((key.has_origin() && !key.origin().is_declared()) ||
+      has_revocation_record(transaction.state(), declared))
+    return {};
+  PREDA_TRY(const crypto::Secret hash_key, crypto::random_secret_text(kHashKeyBytes));
+  pb::AccessRecord stored;
+  pb::RevokedSecret& revoked = *stored.mutable_revoked();
+  revoked.set_key(key.id());
+  revoked.set_id(transaction.generator().next_u64());
+  revoked.set_secret(keyed_hash(hash_key.reveal(), declared));
+  PREDA_CHECK(transaction.put(std::move(stored)));
+  return {};
+}
+
 Result<void> record_revoked_secrets(Transaction& transaction) {
-  const AccessState& state = transaction.state();
-  if (transaction.is_declaration()) return {};
   for (const Transaction::Change& change : transaction.changes()) {
     if (change.before == nullptr || !change.before->stored.has_key()) continue;
     const pb::AccessKey& key = change.before->key();
-    if (key.has_origin() && !key.origin().is_declared()) continue;
-    const DeclaredSecret declared{key.id(), key.secret()};
-    const Record* kept = find_key_with(state, declared);
-    if ((kept != nullptr && kept->key().is_enabled()) || has_revocation_record(state, declared))
-      continue;
-    PREDA_TRY(const crypto::Secret hash_key, crypto::random_secret_text(kHashKeyBytes));
-    pb::AccessRecord stored;
-    pb::RevokedSecret& revoked = *stored.mutable_revoked();
-    revoked.set_key(key.id());
-    revoked.set_id(transaction.generator().next_u64());
-    revoked.set_secret(keyed_hash(hash_key.reveal(), declared));
-    PREDA_CHECK(transaction.put(std::move(stored)));
+    const Record* kept = find_key_with(transaction.state(), {key.id(), key.secret()});
+    if (kept != nullptr && kept->key().is_enabled()) continue;
+    if (!transaction.is_declaration()) {
+      PREDA_CHECK(revoke_secret(transaction, key));
+    } else if (key.is_enabled() && !change.before->is_mirrored()) {
+      erase_revocations(transaction, {key.id(), key.secret()});
+    }
   }
   return {};
 }

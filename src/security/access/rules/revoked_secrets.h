@@ -20,8 +20,10 @@ bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared);
 // Whether any secret of this key was revoked, even if the key is valid now.
 bool was_key_revoked(const AccessState& state, std::string_view key_id);
 
-// Runs before every commit. Records the secrets that the transaction removes, replaces or
-// disables, unless their keys are known not to be declared. Records are never deleted.
+// Records the key's secret as revoked, unless the key is known not to be declared.
+Result<void> revoke_secret(Transaction& transaction, const pb::AccessKey& key);
+// Runs before every commit. Revokes the secrets that the transaction removes, replaces or disables.
+// A declaration revokes none, and deletes the records of those that were valid again.
 Result<void> record_revoked_secrets(Transaction& transaction);
 
 }  // namespace predastore::access

@@ -1,0 +1,213 @@
+#include "admin/apply_file/edits.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "admin/apply_file/caution.h"
+#include "admin/apply_file/edit_plan.h"
+#include "admin/apply_file/history.h"
+#include "admin/targets/target_plan.h"
+#include "meta/settings.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr meta::Setting<int> kHadNoApplyFile{"startup/no_apply_file/"};
+
+constexpr int kHistoryAttemptsMax = 16;
+
+SeenFile seen_file(const NodeFile& file) {
+  return {file.node, fingerprints_of(*file.manifest), file.is_empty};
+}
+
+// A starting node retries a transient error, and serves after InvalidArgument.
+Error history_error(const Error& error) {
+  if (is_transient(error)) return error;
+  if (error.code == ErrorCode::Conflict)
+    return make_error(ErrorCode::Unavailable, "other nodes are applying their apply files");
+  return make_error(ErrorCode::InvalidArgument,
+                    "failed to access the record of earlier apply files: " + error.to_string());
+}
+
+// One attempt to apply a node's file.
+class EditRun {
+ public:
+  EditRun(const ApplyTarget& target, const NodeFile& file)
+      : target_(target), file_(file), seen_(seen_file(file)) {}
+
+  Task<Result<void>> plan() {
+    PREDA_CO_CHECK(co_await fetch());
+    const ApplyHistory& history = stored_.history;
+    PREDA_CO_TRY(const auto mark,
+                 co_await kHadNoApplyFile.get(target_.buckets, target_.deadline(), file_.node));
+    had_no_file_ = mark.has_value();
+    is_first_ = !had_no_file_ && !history.knows(file_.node);
+    if (history.has_seen(seen_) || history.is_outdated(seen_)) co_return Result<void>{};
+    SettingPaths needed;
+    if (is_first_) {
+      for (const auto& setting : seen_.settings) needed.insert(setting.first);
+    } else {
+      needed = edits_ = history.find_edits(seen_);
+    }
+    PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target_, needed));
+    if (is_first_)
+      edits_ = history.find_first_edits(seen_,
+                                        find_cautious_edits(*file_.manifest, seen_.settings, live));
+    plan_ = plan_edit(*file_.manifest, {seen_.settings, edits_, history.disabled}, live);
+    co_return Result<void>{};
+  }
+
+  enum class Mode : std::uint8_t { validate, preview, store };
+
+  Task<Result<api::AppliedChanges>> apply(Mode mode) {
+    if (edits_.empty()) co_return api::AppliedChanges{};
+    ApplyTarget target = target_;
+    target.withdrawals = &plan_.withdrawals;
+    target.previews_rules = mode != Mode::validate;
+    plan_.manifest.dry_run = mode != Mode::store;
+    auto applied = co_await apply_manifest(target, plan_.manifest);
+    if (applied) applied->kept = plan_.kept.kept;
+    co_return applied;
+  }
+
+  // Conflict if another node has changed the history since plan().
+  Task<Result<void>> record_start() {
+    ApplyHistory& history = stored_.history;
+    if (history.has_seen(seen_) || is_transient_file()) co_return Result<void>{};
+    if (history.is_outdated(seen_)) {
+      history.skip(seen_);
+    } else {
+      history.begin(seen_, edits_, is_first_);
+      history.disabled.insert(plan_.disabled.begin(), plan_.disabled.end());
+      if (edits_.empty()) history.finish(seen_, edits_);
+    }
+    co_return co_await store();
+  }
+
+  Task<Result<void>> record_end(std::vector<std::string> followed) {
+    if (is_transient_file()) co_return Result<void>{};
+    SettingPaths deferred;
+    if (!followed.empty()) {
+      PREDA_CO_TRY(deferred, co_await find_deferred(followed));
+    }
+    for (int attempt = 1; !edits_.empty(); ++attempt) {
+      PREDA_CO_CHECK(co_await fetch());
+      stored_.history.finish(seen_, edits_);
+      stored_.history.deferred.insert(deferred.begin(), deferred.end());
+      const Result<void> stored = co_await store();
+      if (stored) break;
+      if (stored.error().code != ErrorCode::Conflict || attempt == kHistoryAttemptsMax)
+        co_return history_error(stored.error());
+    }
+    // The mark matters only while the history lacks the node. The next start removes it too.
+    if (had_no_file_)
+      (void)co_await kHadNoApplyFile.clear(target_.buckets, target_.deadline(), file_.node);
+    co_return Result<void>{};
+  }
+
+ private:
+  // The file that follows an empty one may be the one that an earlier release has applied.
+  bool is_transient_file() const { return is_first_ && file_.is_empty && !file_.path.empty(); }
+
+  Task<Result<void>> fetch() {
+    auto fetched = co_await fetch_history(&target_.buckets, target_.deadline());
+    if (!fetched) co_return history_error(fetched.error());
+    stored_ = *std::move(fetched);
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> store() {
+    co_return co_await store_history(target_.env, &target_.buckets, &stored_, target_.deadline());
+  }
+
+  Task<Result<SettingPaths>> find_deferred(std::vector<std::string> followed) {
+    PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target_, SettingPaths{}));
+    SettingPaths missing;
+    for (const std::string& text : edits_) {
+      const SettingPath path = SettingPath::parse(text);
+      if (path.section != "buckets" && path.section != "keys" && !live.has(path) &&
+          std::ranges::count(followed, fmt::format("{} {}", path.kind(), path.name)) > 0)
+        missing.insert(path.entry());
+    }
+    co_return missing;
+  }
+
+  const ApplyTarget& target_;
+  const NodeFile& file_;
+  SeenFile seen_;
+  StoredHistory stored_;
+  bool had_no_file_ = false;
+  bool is_first_ = false;
+  SettingPaths edits_;
+  EditPlan plan_;
+};
+
+}  // namespace
+
+// Order of writes: the edited settings become uncertain in the history, they are applied, and the
+// history gets their values. A rejected edit writes nothing.
+Task<Result<api::AppliedChanges>> apply_edits(ApplyTarget target, NodeFile file) {
+  for (int attempt = 1;; ++attempt) {
+    EditRun run{target, file};
+    PREDA_CO_CHECK(co_await run.plan());
+    PREDA_CO_CHECK(co_await run.apply(EditRun::Mode::validate));
+    const Result<void> started = co_await run.record_start();
+    if (!started && started.error().code == ErrorCode::Conflict && attempt < kHistoryAttemptsMax)
+      continue;
+    // A full disk must not block an edit that stops a deletion.
+    if (!started && is_transient(history_error(started.error())))
+      co_return history_error(started.error());
+    PREDA_CO_TRY(api::AppliedChanges applied, co_await run.apply(EditRun::Mode::store));
+    if (!started) co_return history_error(started.error());
+    PREDA_CO_CHECK(co_await run.record_end(applied.followed.value_or(std::vector<std::string>{})));
+    co_return applied;
+  }
+}
+
+Task<Result<api::AppliedChanges>> preview_edits(ApplyTarget target, NodeFile file) {
+  EditRun run{target, file};
+  PREDA_CO_CHECK(co_await run.plan());
+  co_return co_await run.apply(EditRun::Mode::preview);
+}
+
+Task<Result<void>> record_no_earlier_file(ApplyTarget target, std::string node) {
+  PREDA_CO_TRY(const auto mark,
+               co_await kHadNoApplyFile.get(target.buckets, target.deadline(), node));
+  if (mark) co_return Result<void>{};
+  co_return co_await kHadNoApplyFile.put(target.buckets, 1, target.deadline(), node);
+}
+
+Task<Result<bool>> refresh_history(ApplyTarget target, NodeFile file) {
+  const SeenFile seen = seen_file(file);
+  PREDA_CO_TRY(StoredHistory stored, co_await fetch_history(&target.buckets, target.deadline()));
+  ApplyHistory& history = stored.history;
+  PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target, history.disabled));
+  std::size_t changes = history.catch_up(seen) ? 1 : 0;
+  changes += std::erase_if(history.deferred, [&live](const std::string& path) {
+    return live.has(SettingPath::parse(path));
+  });
+  // What was enabled by hand can afterwards only be disabled by hand, or by a further edit.
+  if (!history.has_unfinished_edit()) {
+    changes += std::erase_if(history.disabled, [&live](const std::string& path) {
+      return live.is_enabled(SettingPath::parse(path)) != false;
+    });
+  }
+  if (changes > 0) {
+    const auto written =
+        co_await store_history(target.env, &target.buckets, &stored, target.deadline());
+    if (!written && written.error().code != ErrorCode::Conflict) co_return written.error();
+  }
+  co_return file.is_empty || history.is_latest(seen);
+}
+
+Task<Result<api::Manifest>> fetch_deferred_identities(meta::MetaService* meta,
+                                                      api::Manifest declared, Instant deadline) {
+  PREDA_CO_TRY(const StoredHistory stored, co_await fetch_history(meta, deadline));
+  filter_entries(declared, [&stored](const SettingPath& at, const auto& /*entry*/) {
+    return at.section == "keys" || stored.history.deferred.contains(at.text());
+  });
+  co_return declared;
+}
+
+}  // namespace predastore::admin
