@@ -28,8 +28,9 @@ auth:
 buckets: []  # created if they are missing
 region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
-# The text of a TOML file that each node applies when it starts, and when the text changes
-# (PREDASTORE_APPLY). Only a change from or to an empty text restarts the pods. For example:
+# The text of a TOML file whose edits the nodes apply (PREDASTORE_APPLY). A restart undoes no change
+# by hand. A key or lifecycle rule that leaves the text is disabled. See docs/reference/iam.md.
+# Only a change from or to an empty text restarts the pods. For example:
 #   apply: |
 #     [buckets.logs]
 #     versioning = true

@@ -18,7 +18,8 @@ Rule overlay_rule(std::string_view kind, Rule stored, Rule declared, const Setti
   keep_settings(kind, stored, [&edited](std::string_view setting) { return !edited(setting); });
   keep_settings(kind, declared, edited);
   Rule merged;
-  PREDA_ASSERT(decode_json(patch_json(encode_json(stored), declared), merged).has_value());
+  const Result<void> decoded = decode_json(patch_json(encode_json(stored), declared), merged);
+  PREDA_ASSERT(decoded.has_value());
   return merged;
 }
 

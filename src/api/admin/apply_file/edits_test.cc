@@ -189,7 +189,7 @@ TEST(ApplyFingerprints, never_change) {
           "replication": {"all": {"target": "t"}},
           "notifications": {"new": {"target": "t", "events": ["s3:ObjectCreated:*"]}}}}})",
                           manifest, {.is_strict = true}));
-  EXPECT_EQ(digest_of(fingerprints_of(manifest)), "DIGEST");
+  EXPECT_EQ(digest_of(fingerprints_of(manifest)), "0e07be4ab0494e6ea690");
 }
 
 TEST(ApplyCaution, a_policy_is_narrower_only_without_new_grants_and_with_all_denials) {

@@ -16,7 +16,7 @@ namespace predastore::admin {
 // Files are the JSON of a manifest. The bucket is `mail`.
 class ApplyFileFixture : public access::AccessFixture {
  protected:
-  using AccessFixture::AccessFixture;
+  explicit ApplyFileFixture(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {}
 
   static NodeFile file_of(const std::string& node, const std::string& json) {
     auto manifest = std::make_shared<api::Manifest>();
