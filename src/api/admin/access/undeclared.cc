@@ -63,7 +63,7 @@ Task<Result<std::vector<api::UndeclaredResources>>> find_undeclared(const ApplyT
         find_entry(manifest.buckets, bucket.name) != nullptr)
       continue;
     buckets.push_back(bucket.name);
-    if (target.caller != nullptr || bucket.lifecycle_generation == 0 ||
+    if (target.caller != nullptr || bucket.lifecycle.generation == 0 ||
         ++read_count > kUndeclaredBucketsRead)
       continue;
     const auto stored =
