@@ -490,6 +490,33 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Activity" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/apply-file/compare:
+    post:
+      operationId: compareApplyFile
+      summary: "List the declared resources that differ from the apply file of the responding node"
+      x-audience: operators
+      x-action: predastore:CompareApplyFile
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/CompareApplyFile" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/FileDifferences" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/apply-file/preview:
+    post:
+      operationId: previewApplyFile
+      summary: "Report what the responding node would do if this manifest replaced its apply file"
+      x-audience: operators
+      x-action: predastore:PreviewApplyFile
+      x-sessions: never
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/Manifest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/AppliedChanges" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/browse:
     get:
       operationId: browse
@@ -2390,6 +2417,7 @@ components:
         account_disabled: { type: boolean, description: "Set if the account is disabled." }
         followed: { type: array, items: { type: string }, description: "The entries that a standby takes from its source instead, such as `user app`." }
         kept: { type: array, items: { $ref: "#/components/schemas/AppliedChange" }, description: "How the declared resources still differ from the manifest afterwards." }
+        undeclared: { type: array, items: { $ref: "#/components/schemas/UndeclaredResources" }, description: "Only for a dry run: what exists in the account, and is not in the manifest." }
     ApplyRing:
       type: object
       properties:
@@ -2675,6 +2703,11 @@ components:
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
         balancing: { type: boolean, description: "Whether node weights are fitted to capacity automatically." }
         strict_zones: { type: boolean, description: "Whether a full zone rejects uploads." }
+    CompareApplyFile:
+      type: object
+      additionalProperties: false
+      properties:
+        buckets: { type: array, items: { type: string }, description: "Leaves out the file's other buckets." }
     CompletedScrub:
       type: object
       required: [age_seconds, findings]
@@ -2949,6 +2982,20 @@ components:
         node: { type: string }
         name: { type: string }
         error: { type: string }
+    FileDifference:
+      type: object
+      description: "A declared resource that is not as the file says."
+      required: [resource, text, details, is_revocation]
+      properties:
+        resource: { type: string, description: "Such as `bucket logs`." }
+        text: { type: string, description: "Names the resource, its settings and the file." }
+        details: { type: array, items: { type: string }, description: "What applying the complete file would change." }
+        is_revocation: { type: boolean, description: "The key's secret is revoked, so no file restores it." }
+    FileDifferences:
+      type: object
+      required: [differences]
+      properties:
+        differences: { type: array, items: { $ref: "#/components/schemas/FileDifference" }, description: "Empty if the node has no apply file." }
     FinishImport:
       type: object
       additionalProperties: false
@@ -4263,6 +4310,7 @@ components:
         cluster: { type: string, description: "The cluster's name, or else the start of its id." }
         key_description: { type: string, description: "Only if the user was generated for the key." }
         key_days: { type: integer, minimum: 0, description: "How long a person's keys work after a sign-in." }
+        has_apply_file: { type: boolean, description: "True if the node has one." }
     SetBackupSchedule:
       type: object
       additionalProperties: false
@@ -4851,6 +4899,13 @@ components:
         duration_us: { type: integer, minimum: 0 }
         received_bytes: { type: integer, minimum: 0 }
         sent_bytes: { type: integer, minimum: 0 }
+    UndeclaredResources:
+      type: object
+      required: [kind, names, count]
+      properties:
+        kind: { type: string, enum: ["keys", "users", "groups", "policies", "buckets", "lifecycle rules"] }
+        names: { type: array, items: { type: string }, description: "The first ten. A rule is BUCKET/ID." }
+        count: { type: integer, minimum: 0 }
     UnmuteRequest:
       type: object
       additionalProperties: false
