@@ -72,8 +72,11 @@ inline constexpr int kHasDiverged = 2;  // in kIsRecovered: the journal had a se
 // Of the last restore or recovery at level 17 or above.
 inline constexpr Setting<std::int64_t> kRecoveredMs{"restore/time"};
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
+inline constexpr Setting<int> kHadNoApplyFile{"startup/no_apply_file/"};  // by node name
 
 // Names of settings whose Setting<T> is declared next to its value type.
+inline constexpr std::string_view kApplyHistoryName = "secret/apply/history";
+inline constexpr std::string_view kApplyPageName = "secret/apply/page/";
 inline constexpr std::string_view kBackupResultName = "backup/last";
 inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
 inline constexpr std::string_view kGatewaySettingsName = "cluster/gateway";

@@ -13,7 +13,7 @@
 namespace predastore::admin {
 namespace {
 
-constexpr meta::Setting<int> kHadNoApplyFile{"startup/no_apply_file/"};
+using meta::settings::kHadNoApplyFile;
 
 constexpr int kHistoryAttemptsMax = 16;
 

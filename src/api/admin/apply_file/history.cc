@@ -31,8 +31,8 @@ BOOST_DESCRIBE_STRUCT(HistoryJson, (), (sequence, digests, applied, baselines, d
 
 namespace {
 
-constexpr std::string_view kApplyHistoryName = "secret/apply/history";
-constexpr std::string_view kApplyPageName = "secret/apply/page/";
+using meta::settings::kApplyHistoryName;
+using meta::settings::kApplyPageName;
 
 constexpr std::size_t kDigestsKept = 64;
 constexpr std::size_t kBaselinesKept = 16;
