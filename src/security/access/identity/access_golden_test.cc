@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "access/identity/credentials.h"
+#include "access/rules/sign_on.h"
 #include "base/text.h"
 #include "meta/state/keys.h"
 
@@ -13,11 +14,11 @@ namespace predastore::access {
 namespace {
 
 // Each line has a record's name, its bytes, and its fields as text.
-AccessStatePtr golden_state() {
-  constexpr const char* kFile = "tests/golden/access_records_level_7.txt";
+AccessStatePtr golden_state(int level = 7) {
+  const std::string path = "tests/golden/access_records_level_" + std::to_string(level) + ".txt";
   std::filesystem::path root = std::filesystem::current_path();
-  while (!exists(root / kFile) && root.has_relative_path()) root = root.parent_path();
-  std::ifstream file{root / kFile};
+  while (!exists(root / path) && root.has_relative_path()) root = root.parent_path();
+  std::ifstream file{root / path};
   const auto state = std::make_shared<AccessState>();
   for (std::string name, hex, text; std::getline(file >> name >> hex, text);) {
     pb::AccessRecord stored;
@@ -41,6 +42,15 @@ TEST(AccessGolden, records_keep_their_names_and_bytes) {
   EXPECT_EQ(user->rate_limit.bytes_per_second, 4U);
   EXPECT_EQ(meta::keys::access_record("options"), "iroptions");
   EXPECT_EQ(to_hex(as_bytes(meta::keys::access_change(258))), "69630000000000000102");
+}
+
+// The provider of bob was replaced, and that of eve was deleted.
+TEST(AccessGolden, only_the_people_of_the_current_provider_have_access) {
+  const AccessStatePtr state = golden_state(23);
+  ASSERT_EQ(state->list("").size(), 9U);
+  EXPECT_EQ(access_end_ms(*state, state->find_by_id("AIDA1")->entity().person()), 259'200'005);
+  for (const char* id : {"AIDA2", "AIDA3"})
+    EXPECT_EQ(access_end_ms(*state, state->find_by_id(id)->entity().person()), 0);
 }
 
 TEST(AccessGolden, a_token_of_format_1_opens) {
