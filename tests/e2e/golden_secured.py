@@ -4,7 +4,6 @@
 As a program, stores a new one using the build in PREDASTORE_BUILD:  golden_secured.py ARCHIVE
 """
 
-import base64
 import contextlib
 import shutil
 import sys
@@ -15,7 +14,7 @@ import harness
 from console_client import Browser
 from keyrings import SSE_S3, confirm_secret
 from observe import only_a_drive_may_fail
-from scripted_provider import Handler, ScriptedProvider, xml_fields
+from scripted_provider import ScriptedProvider, xml_fields
 
 PROVIDER_PORT = golden.S3_PORT + 80  # Part of the stored issuer.
 CLIENT_SECRET = "golden-client-secret"
@@ -27,8 +26,7 @@ class Provider(ScriptedProvider):
     """Listens at the stored issuer, and requires the client secret."""
 
     def __init__(self) -> None:
-        super().__init__()
-        self.RequestHandlerClass = TokenHandler
+        super().__init__(CLIENT_SECRET)
 
     def server_bind(self) -> None:
         self.server_address = ("127.0.0.1", PROVIDER_PORT)
@@ -43,15 +41,6 @@ class Provider(ScriptedProvider):
         browser = Browser(f"http://127.0.0.1:{golden.S3_PORT - harness.CONSOLE_BELOW}/")
         self.sign_in(browser, sub=subject, preferred_username=name, **{CLAIM: [group]})
         return browser
-
-
-class TokenHandler(Handler):
-    def do_POST(self) -> None:
-        credentials = base64.b64encode(f"app:{CLIENT_SECRET}".encode()).decode()
-        if self.headers["Authorization"] == f"Basic {credentials}":
-            super().do_POST()
-        else:
-            self.respond(401)
 
 
 def add_people(machine: golden.GoldenMachine) -> dict[str, Any]:

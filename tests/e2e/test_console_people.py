@@ -168,10 +168,9 @@ class MinioVariables(ProviderTest):
             MINIO_IDENTITY_OPENID_CLIENT_SECRET="s3cret +/%",
             MINIO_IDENTITY_OPENID_CLAIM_NAME="groups",
         )
-        page = self.sign_in_at_npm(provider.issuer, "ann")
-        expect(page.get_by_role("alert")).to_contain_text("might deny access: visitors")
+        page = self.sign_in_at_npm(provider.issuer, "guest")
+        expect(page.get_by_role("alert")).to_contain_text("The provider sent: visitors")
         review(page, "sign-in-missing-policy")
-        self.cluster.run("group", "create", "others", "--sso-group=*", "--dir", self.cluster.dir)
         page = self.sign_in_at_npm(provider.issuer, "ann")
         expect(link(page, "photos")).to_be_visible()
         self.assertEqual(page.url, f"{self.url()}#/buckets")

@@ -292,6 +292,11 @@ class SecuredMachine(EncryptedKeysTest):
         for name in ("ann", "bob"):
             self.assertEqual(provider.admit(f"subject-of-{name}", "other").user.get("name"), name)
             self.assertEqual(self.read_as(name), (200, ""))
+        provider.url += "/moved"
+        config = self.machine.config
+        self.machine.run("sso", "set", provider.url, "--same-people", "--config", config)
+        self.assertEqual(self.read_as("ann"), (200, ""))
+        self.assertEqual(provider.admit("subject-of-bob", "other").user.get("name"), "bob")
         self.assertFalse(provider.admit("subject-of-ann", "ann", "guests").user)
 
 

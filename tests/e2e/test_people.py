@@ -3,7 +3,9 @@
 
 import datetime
 import hashlib
+import os
 import pathlib
+import ssl
 import subprocess
 import sys
 import time
@@ -11,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+import disks
 import harness
 import minio_identities as minio
 from console_client import Browser, Response, fetch, query
@@ -20,13 +23,13 @@ from one_server import DENIED, ROOT, Key, OneServerTest, policy, statement
 from scripted_provider import ScriptedProvider, share, xml_fields
 
 DAY = 86400
-CLIENT_SECRET = "Zq7-client-secret-of-the-test"
+CLIENT_SECRET = "Zq7-client:secret+of the/test"
 
 
 class PeopleTest(OneServerTest):
     def setUp(self) -> None:
         super().setUp()
-        self.provider = self.enterContext(ScriptedProvider())
+        self.provider = self.enterContext(ScriptedProvider(CLIENT_SECRET))
         self.addCleanup(self.provider.shutdown)
         self.addresses = iter(range(1, 255))
 
@@ -161,6 +164,69 @@ class People(PeopleTest):
         self.sign_in(groups="staff")
         self.assertEqual(self.provider.request["scope"], "openid email groups")
 
+    def test_the_token_request_and_user_info_follow_the_provider(self) -> None:
+        self.provider.takes_secret_in_form = True
+        count = self.provider.user_info_count
+        self.sign_in(groups="staff", preferred_username="ann")
+        self.assertEqual(self.provider.user_info_count, count)
+        self.sign_in(401, groups="staff")
+        named = self.sign_in({"preferred_username": "bob"}, sub="2", groups="staff")
+        self.assertEqual(named.user["name"], "bob")
+        self.provider.secret = "rotated"
+        self.expect_rejection("client id or secret", groups="staff")
+        self.expect_log("secret is wrong")
+
+    def test_an_unverified_email_address_grants_nothing(self) -> None:
+        address = "ann@example.com"
+        self.cli("sso", "set", "--claim", "email")
+        self.cli("group", "create", "one", "--sso-group", address, "--read-write", "data")
+        self.sign_in(email=address, email_verified=True)
+        self.assertEqual(self.write(self.key), "ok")
+        self.expect_rejection("not verified", email=address, email_verified=False)
+        self.assertEqual(self.write(self.key), DENIED)
+        token = {"email": address, "preferred_username": "ann"}
+        self.expect_rejection("not verified", {"email_verified": "false"}, **token)
+        self.expect_rejection("failed to reach", 500, **token)
+        self.sign_in(**token)
+
+    def test_people_keep_their_users_when_the_provider_moves(self) -> None:
+        self.cli("sso", "set", "--key-days", 7)
+        link, settings = share(self.ann, "data", "a"), self.query("sso", "show")["settings"]
+        arn = self.iam.list_open_id_connect_providers()["OpenIDConnectProviderList"][0]["Arn"]
+        delete = self.iam.delete_open_id_connect_provider
+        self.assertEqual(outcome(delete, OpenIDConnectProviderArn=arn), "409 DeleteConflict")
+
+        self.provider.url += "/moved"
+        unanswered = self.cli("sso", "set", self.provider.url, check=False)
+        self.assertRegex(unanswered.stderr, "--same-people.*--new-people")
+        self.assertNotEqual(unanswered.returncode, 0)
+        keyboard, terminal = (self.enterContext(open(end, "wb", 0)) for end in os.openpty())
+        command = [harness.BINARY, "sso", "set", self.provider.url, "--config", self.config]
+        for reply, code in (b"y\n", 2), (b"same\n", 0):
+            self.assertEqual(self.query("sso", "show")["settings"], settings)
+            keyboard.write(reply)
+            done = subprocess.call(command, stdin=terminal, stdout=terminal, stderr=terminal)
+            self.assertEqual(done, code)
+        moved = settings | {"url": self.provider.url}
+        self.assertEqual(self.query("sso", "show")["settings"], moved)
+        self.assertEqual((self.write(self.key), fetch(link).status), ("ok", 200))
+        self.assertEqual(self.sign_in(groups="staff", preferred_username="x").user["name"], "ann")
+
+    def test_new_people_inherit_no_user_until_the_operator_says_so(self) -> None:
+        former = self.provider.url
+        self.provider.url += "/other"
+        done = self.cli("sso", "set", self.provider.url, "--new-people")
+        self.assertIn("stay with the former provider: 1", done.stderr)
+        self.assertIn(f"--people-of {former}`", done.stderr)
+        self.assertRegex(done.stdout, "client secret +none")
+        self.assertEqual(self.write(self.key), DENIED)
+        self.assertIn("no longer sign in", self.cli("user", "show", "ann").stdout)
+        self.cli("sso", "set", "--client-secret-file", self.base / "secret", "--same-people")
+        self.expect_rejection("former identity provider", groups="staff")
+        self.assertEqual(self.query("sso", "set", "--people-of", former)["kept_users"], 1)
+        self.sign_in(groups="staff")
+        self.assertEqual(self.write(self.key), "ok")
+
     def test_keys_and_links_outlast_the_session_but_not_30_days(self) -> None:
         link, library = share(self.ann, "data", "a"), self.base / "clock.so"
         source = pathlib.Path(__file__).with_name("shifted_clock.c")
@@ -190,14 +256,58 @@ class People(PeopleTest):
         self.assertEqual(self.write(self.key), "ok")
 
 
+class ProviderOnTheSameHost(PeopleTest):
+    def test_only_the_first_account_may_use_a_name_of_a_loopback_address(self) -> None:
+        hosts, key, certificate = (self.base / name for name in ("hosts", "key", "certificate"))
+        hosts.write_text("127.0.0.1 localhost login.test\n")
+        disks.mount("--bind", hosts, "/etc/hosts")  # in a mount namespace
+        self.addCleanup(disks.unmount, "/etc/hosts")
+        request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=login.test".split()
+        request += ["-addext", "subjectAltName=DNS:login.test", "-keyout", key, "-out", certificate]
+        subprocess.run(request, check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        self.provider.socket = tls.wrap_socket(self.provider.socket, server_side=True)
+        url = self.provider.url = f"https://login.test:{self.provider.server_port}"
+        self.provider.secret = ""
+        self.start(SSL_CERT_FILE=certificate)
+        self.cli("sso", "set", url, "--client-id=app")
+        self.cli("group", "create", "staff", "--sso-group", "staff")
+        self.sign_in(groups="staff")
+
+        def assume_role_of(root: Key) -> str:
+            iam = self.client("iam", root)
+            provider = iam.create_open_id_connect_provider(
+                Url=self.provider.url, ClientIDList=["app"], ThumbprintList=[]
+            )
+            principal = {"Federated": provider["OpenIDConnectProviderArn"]}
+            trust = policy(statement("Allow", "sts:*", None, Principal=principal))
+            return outcome(
+                self.client("sts").assume_role_with_web_identity,
+                RoleArn=iam.create_role(RoleName="r", AssumeRolePolicyDocument=trust)["Role"][
+                    "Arn"
+                ],
+                RoleSessionName="web",
+                WebIdentityToken=self.provider.token({}),
+            )
+
+        self.provider.url += "/workloads"
+        self.assertEqual(assume_role_of(ROOT), "ok")
+        tenant = self.cli_key("account", "create", "tenant")
+        self.assertEqual(assume_role_of(tenant), "400 IDPCommunicationError")
+
+
 class MinioVariables(PeopleTest):
     def start_with(self, suffix: str = "", **values: str) -> None:
-        # The document's address need not be the issuer's.
-        url = f"{self.provider.url}/internal/.well-known/openid-configuration"
-        values |= {"CONFIG_URL": url, "CLIENT_ID": "app", "CLIENT_SECRET": CLIENT_SECRET}
-        self.start(**{f"MINIO_IDENTITY_OPENID_{key}{suffix}": values[key] for key in values})
+        self.declare("internal", suffix, **values)
         # A slow node serves before it has stored them.
         self.wait_for("the variables are stored", lambda: not self.problems(code="sso_variables"))
+
+    def declare(self, path: str, suffix: str = "", **values: str) -> None:
+        # The document's address need not be the issuer's.
+        url = f"http://{self.provider.name}/{path}/.well-known/openid-configuration"
+        values |= {"CONFIG_URL": url, "CLIENT_ID": "app", "CLIENT_SECRET": CLIENT_SECRET}
+        self.start(**{f"MINIO_IDENTITY_OPENID_{key}{suffix}": values[key] for key in values})
 
     def exchange(self, claims: dict[str, Any], **more: str) -> Response:
         token = self.provider.token({"iat": int(time.time())} | claims)
@@ -237,20 +347,56 @@ class MinioVariables(PeopleTest):
             self.iam.create_policy(PolicyName=name, PolicyDocument=document, Tags=tags)
             self.assertEqual(self.write(xml_fields(self.exchange({"policy": claim}))), DENIED)
 
-    def test_a_missing_policy_rejects_a_sign_in_unless_a_group_stands_in(self) -> None:
-        self.start_with()
-        key = xml_fields(self.sign_in(policy="readwrite").iam("CreateAccessKey"))
-        self.assertEqual(self.exchange({"sub": "bob", "policy": "readwrite,frozen"}).status, 403)
-        self.expect_rejection("might deny access: frozen.", policy="readwrite,frozen")
+    def test_only_a_policy_that_an_import_has_skipped_rejects_a_sign_in(self) -> None:
+        self.start_with(CLAIM_NAME="groups")
+        key = xml_fields(self.sign_in(groups="readwrite,choir").iam("CreateAccessKey"))
+        self.expect_rejection("no policy grants", sub="bob", groups="choir,ReadOnly")
+        valid = minio.policy(minio.allow("GetObject", "data/*"))
+        policies = {"frozen": {"Statement": "invalid"}, "valid": valid}
+        export = minio.write_export(self.base / "iam.zip", policies=policies)
+        self.cli("import", "iam", export, check=False)
+        self.assertEqual(self.query("sso", "show")["skipped_policies"], ["frozen"])
+        self.sign_in(groups="readwrite,valid,choir")
+        self.assertEqual(self.write(key), "ok")
+        self.assertEqual(self.exchange({"sub": "bob", "groups": "readwrite,frozen"}).status, 403)
+        self.expect_rejection("might deny access: frozen.", groups="readwrite,choir,frozen")
         self.assertEqual(self.write(key), DENIED)
-        self.cli("group", "create", "staff", "--sso-group", "staff")
-        self.sign_in(policy="readwrite,staff")
-        self.expect_rejection("might deny access: ReadOnly.", policy="ReadOnly,staff")
+        self.cli("group", "create", "frozen", "--sso-group", "frozen")
+        self.sign_in(groups="readwrite,frozen")
+        self.assertEqual(self.write(key), "ok")
+
+    def test_after_an_earlier_import_unknown_values_need_consent(self) -> None:
+        self.start_with()
+        self.iam.create_user(UserName="old", Tags=[{"Key": "minio-name", "Value": "old"}])
+        browser = self.sign_in(policy="readwrite")
+        name, key = browser.user["name"], xml_fields(browser.iam("CreateAccessKey"))
+        self.expect_rejection("might deny access: choir.", policy="readwrite,choir")
+        self.wait_for_problem("names no policy", code="sso_claim_values")
+        self.assertIn("--sso-group '*'", self.cli("sso", "show").stderr)
         self.cli("group", "create", "others", "--sso-group", "*")
-        self.expect_rejection("no policy grants", policy="frozen")
-        name = self.sign_in(policy="readwrite,frozen").user["name"]
+        self.expect_rejection("no policy grants", policy="choir")
+        self.sign_in(policy="readwrite,choir")
         self.assertEqual(self.write(key), "ok")
         self.assertEqual(self.query("user", "show", name)["groups"], ["others"])
+
+    def test_people_follow_the_issuer_and_not_the_address_of_its_document(self) -> None:
+        self.declare("first")
+        self.wait_for("the variables are stored", lambda: not self.problems(code="sso_variables"))
+        key = xml_fields(self.sign_in(policy="readwrite").iam("CreateAccessKey"))
+        self.start_with()
+        self.assertRegex(self.query("sso", "show")["settings"]["url"], "/internal$")
+        self.assertEqual(self.write(key), "ok")
+        self.sign_in(policy="readwrite")
+
+        for path, code in ("internal", "identity_provider"), ("third", "sso_variables"):
+            self.provider.url += "/moved"
+            self.declare(path)
+            self.wait_for_problem("--same-people", code=code)
+            self.expect_rejection("has a new issuer", policy="readwrite")
+            self.assertEqual(self.write(key), "ok")
+            self.assertEqual(self.query("sso", "set", "--same-people")["kept_users"], 1)
+            self.sign_in(policy="readwrite")
+            self.assertEqual((self.write(key), self.problems(code=code)), ("ok", ""))
 
     def test_a_renamed_policy_still_denies_and_an_altered_name_is_unique(self) -> None:
         self.start_with(ROLE_POLICY="readwrite,deny:data")

@@ -1,12 +1,16 @@
 """A site returns to a snapshot of all its disks, and those who follow it notice."""
 
 import shutil
+import ssl
 import subprocess
+import time
 
 import harness
 import manual
+from console_client import Browser
 from feed_clients import changes, keys_of, request_changes
 from replication_pair import Pair
+from scripted_provider import ScriptedProvider, xml_fields
 from standby_lab import Site, SiteTest, Standby
 
 GUIDE = "guides/lost_site.md"
@@ -40,6 +44,7 @@ class SourceRollback(SiteTest):
         self.source.create_bucket("data")
         self.source.put("data", "changed", b"old")
         self.leaked = self.first.create_key("--read", "data")
+        self.add_people()
         self.standby = Standby(self.second, self.first.create_key("--standby"))
         self.standby.run("start", "--wait")
         self.source.put("data", "changed", b"old")
@@ -50,18 +55,49 @@ class SourceRollback(SiteTest):
         self.undone = changes(self.source, "data", token=self.common_token)
         self.newer = self.first.create_key("--read", "data")
         self.first.query("key", "disable", self.leaked.access_key)
+        self.at_source("user", "disable", "bob")
+        self.sign_in("ann", ["guests"], age_seconds=10)
         self.standby.catch_up()
         self.standby.run("pause")
         self.first.roll_back()
         for index in range(3):
             self.source.put("data", f"after{index}", b"after")
 
+    def at_source(self, *words):
+        self.first.run(*words, "--dir", self.first.dir)
+
+    def add_people(self):
+        self.provider = self.enterContext(ScriptedProvider())
+        self.addCleanup(self.provider.shutdown)
+        self.first.query("sso", "set", self.provider.url, "--client-id=app")
+        self.at_source("group", "create", "staff", "--sso-group=staff", "--read=data")
+        self.at_source("group", "create", "guests", "--sso-group=guests")
+        self.sign_in("bob", ["staff"])
+        key = xml_fields(self.sign_in("ann", ["staff", "guests"], 20).iam("CreateAccessKey"))
+        self.ann = self.source.replace(
+            access_key=key["AccessKeyId"], secret_key=key["SecretAccessKey"]
+        )
+
+    def sign_in(self, name, groups, age_seconds=0):
+        url = self.first.query("sso", "show")["redirect_uri"]
+        browser = Browser(url, tls=ssl.create_default_context(cafile=self.first.s3_ca))
+        issued = int(time.time()) - age_seconds
+        response = self.provider.sign_in(browser, sub=name, groups=groups, iat=issued)
+        self.assertTrue(browser.user, response)
+        return browser
+
+    def expect_revocations(self):
+        problems = self.standby.run("problems").stdout
+        self.assertIn(f"{self.leaked.access_key}: is revoked", problems)
+        self.assertIn("bob: is disabled here, but was enabled at the other site", problems)
+        self.assertIn("ann: has lost groups", problems)
+
     def expect_pause(self):
         self.standby.run("resume", code=None)  # does not accept a rollback that it has not seen
         status = self.standby.wait("it pauses", lambda status: status["source_rolled_back"])
         self.assertEqual(status["state"], "paused")
         self.assertEqual(contents(self.copy), self.NEWER)
-        self.assertIn(f"{self.leaked.access_key}: is revoked", self.standby.run("problems").stdout)
+        self.expect_revocations()
 
     def diverged(self, standby):
         """Restores them to another bucket, and returns its contents."""
@@ -90,11 +126,19 @@ class SourceRollback(SiteTest):
         manual.Reader.of_cluster(self.second).follow(GUIDE, "Follow the source")
         self.assertEqual(contents(self.copy), self.RESTORED)
         self.assertEqual(self.diverged(self.standby), self.NEWER)
-        readers = [self.second.with_key_of(key) for key in (added, self.leaked)]
+        readers = [self.second.with_key_of(key) for key in (added, self.leaked, self.ann)]
         harness.wait_for(
             "only the new key can read",
             lambda: [each.request("GET", "data", "changed").status for each in readers],
-            until=lambda found: found == [200, 403],
+            until=lambda found: found == [200, 403, 403],
+        )
+        self.at_source("group", "create", "later")  # The standby compares its users again.
+        self.standby.catch_up()
+        self.expect_revocations()
+        self.sign_in("ann", ["staff"])
+        harness.wait_for(
+            "a later sign-in counts",
+            lambda: readers[2].request("GET", "data", "changed").status == 200,
         )
         for site in self.first, self.second:
             site.wait_for_status(lambda status: "standby_revoked_keys" in str(status))

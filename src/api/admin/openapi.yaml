@@ -3745,6 +3745,7 @@ components:
         subject: { type: string }
         signed_in_ms: { type: integer, description: "Updated once a day." }
         keys_end_ms: { type: integer, description: "Unless the person signs in again; 0 if they are suspended." }
+        has_former_provider: { type: boolean, description: "People no longer sign in through `provider`." }
     Placement:
       type: object
       required: [bucket, key, size_bytes, inline_bytes, metadata_replicas, chunk_count, chunks]

@@ -151,12 +151,14 @@ struct SingleSignOn::Flow {
     std::string form = form_encoded({{"grant_type", "authorization_code"},
                                      {"code", code},
                                      {"redirect_uri", attempt.redirect_uri},
-                                     {"client_id", options.client_id},
                                      {"code_verifier", attempt.verifier}});
+    // Okta rejects a request that names the client both in the header and in the form.
+    const bool has_header = !secret.empty() && !has_secret_in_form;
+    if (!has_header) form += "&" + form_encoded({{"client_id", options.client_id}});
     if (has_secret_in_form) form += "&" + form_encoded({{"client_secret", secret}});
     outbound::Request request{"POST", endpoints.token_url, {}, Buffer::copy_of(form)};
     request.headers.add("content-type", "application/x-www-form-urlencoded");
-    if (secret.empty() || has_secret_in_form) return request;
+    if (!has_header) return request;
     const std::string pair =
         s3::encode_uri(options.client_id, false) + ":" + s3::encode_uri(secret, false);
     request.headers.add("authorization", "Basic " + to_base64(as_bytes(pair)));
@@ -202,12 +204,18 @@ Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(
     OidcAttempt attempt, std::string code, access::RequestContext context) {
   PREDA_CO_TRY(Flow flow, co_await prepare(std::move(attempt)));
   PREDA_CO_CHECK(co_await fetch_tokens(&flow, std::move(code)));
-  const Result<void> fetched = co_await fetch_user_info(&flow);
-  // STS grants a role for the token alone. A user would lose groups that only UserInfo has.
   if (flow.provider != nullptr) {
-    if (!fetched) co_return fetched.error();
+    // The token wins a conflict, so UserInfo can only add what the token lacks.
+    const oidc::Lacking lacking =
+        oidc::find_lacking(flow.id_token.claims, flow.provider->entity().sign_on());
+    if (lacking != oidc::Lacking::nothing) {
+      const Result<void> completed = co_await fetch_user_info(&flow);
+      if (!completed && lacking == oidc::Lacking::grants) co_return completed.error();
+    }
     co_return co_await grant_user(&flow);
   }
+  // STS grants a role for the token alone.
+  const Result<void> fetched = co_await fetch_user_info(&flow);
   auto grants = co_await grant_roles(&flow, std::move(context));
   if (!grants && !fetched)
     grants.error().detail += ". Also, the provider's UserInfo request failed";
@@ -220,7 +228,7 @@ Task<Result<SingleSignOn::Flow>> SingleSignOn::prepare(OidcAttempt attempt) {
   PREDA_CO_TRY(flow.state, co_await identities_.latest(env_.clock.now() + kIdentityTimeout));
   if (flow.attempt.provider == kProviderOfRoles && for_roles_) {
     flow.options = *for_roles_;
-    flow.location = oidc::Location::of_issuer(flow.options.issuer);
+    flow.location = oidc::Location::of_issuer(flow.options.issuer, true);
     PREDA_CO_TRY(flow.roles, find_roles(*flow.state, flow.options.issuer));
     PREDA_CO_CHECK(co_await discover(&flow));
     co_return flow;
@@ -275,15 +283,31 @@ Task<Result<std::string>> SingleSignOn::download(const Flow* flow, outbound::Req
 // A client is registered for one of two ways to send its secret, and discovery does not say which.
 Task<Result<void>> SingleSignOn::fetch_tokens(Flow* flow, std::string code) {
   boost::json::object response;
-  for (bool is_retry = false;; is_retry = true) {
-    outbound::Request request = flow->token_request(code, is_retry);
+  std::string error;
+  std::string explanations;
+  bool is_client_rejected = false;
+  for (bool has_secret_in_form = false;; has_secret_in_form = true) {
+    outbound::Request request = flow->token_request(code, has_secret_in_form);
     PREDA_CO_TRY(const std::string body, co_await download(flow, std::move(request)));
     auto parsed = oidc::parse_object(body);
     if (!parsed) co_return rejected_sign_in("the identity provider returned an invalid response");
     response = *std::move(parsed);
-    const std::string error = oidc::string_member(response, "error");
-    if (error != "invalid_client" && error != "unauthorized_client") break;
-    if (!is_retry && !flow->options.client_secret.empty()) continue;
+    error = oidc::string_member(response, "error");
+    explanations += fmt::format("{}{:.64}: {:.1000}", has_secret_in_form ? "; then " : "", error,
+                                oidc::string_member(response, "error_description"));
+    is_client_rejected = error == "invalid_client" || error == "unauthorized_client";
+    if (has_secret_in_form || !is_client_rejected || flow->options.client_secret.empty()) break;
+  }
+  const std::string text = oidc::string_member(response, "id_token");
+  if (is_client_rejected || text.empty()) {
+    // The caller is anonymous, so the explanation is only logged.
+    telemetry::log_warn("failed to get an ID token from an identity provider",
+                        {{"issuer", flow->location.name()}, {"error", explanations}});
+    if (!is_client_rejected)
+      co_return rejected_sign_in(
+          fmt::format("the identity provider returned no ID token ({:.64}). Sign in again. If that "
+                      "fails too, the node's log has the provider's explanation",
+                      error));
     const char* remedy = "and restart the node";
     if (flow->provider != nullptr && !access::is_from_minio(flow->provider->entity().sign_on()))
       remedy = "with `predastore sso set`";
@@ -292,11 +316,6 @@ Task<Result<void>> SingleSignOn::fetch_tokens(Flow* flow, std::string code) {
                     "operator must correct them {}",
                     error, remedy));
   }
-  const std::string text = oidc::string_member(response, "id_token");
-  if (text.empty())
-    co_return rejected_sign_in(
-        fmt::format("the identity provider returned no ID token ({:.64}). Sign in again",
-                    oidc::string_member(response, "error")));
   auto token = oidc::parse_jwt(text, text.size());  // the download has a limit
   if (!token) co_return rejected_sign_in("invalid ID token: " + token.error().detail);
   if (oidc::string_member(token->claims, "iss") != flow->endpoints.issuer ||

@@ -202,7 +202,9 @@ class RequestRun {
     const auto provider = oidc::provider_of(*state_, access::account_of_arn(role), *token);
     if (!provider) co_return token_error(provider.error());
 
-    const auto location = oidc::Location::of_issuer((*provider)->entity().url());
+    const Entity& registered = (*provider)->entity();
+    const auto location = oidc::Location::of_issuer(
+        registered.url(), registered.account() == state_->first_account().id);
     const auto keys = co_await fetch_keys(location, *token);
     if (!keys) co_return token_error(keys.error());
     const auto verify = [&] {

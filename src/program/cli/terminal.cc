@@ -75,17 +75,22 @@ bool is_interactive() {
   return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0 && !is_background;
 }
 
-bool offer_to_cancel() {
+std::string read_reply(std::string_view question) {
   constexpr int kReplySeconds = 30;
-  if (!is_interactive()) return true;
-  fmt::print(stderr, "Continue? [y/N] ");
+  fmt::print(stderr, "{}", question);
   pollfd input{STDIN_FILENO, POLLIN, 0};
   if (::poll(&input, 1, kReplySeconds * 1000) <= 0) {
     fmt::print(stderr, "\nno reply in {} s\n", kReplySeconds);
-    return false;
+    return {};
   }
   std::string reply;
   std::getline(std::cin, reply);
+  return reply;
+}
+
+bool offer_to_cancel() {
+  if (!is_interactive()) return true;
+  const std::string reply = read_reply("Continue? [y/N] ");
   return reply == "y" || reply == "Y" || reply == "yes";
 }
 

@@ -15,6 +15,8 @@ std::string printable_lines(std::string_view text);
 std::string printable_json(std::string_view json);
 
 bool is_interactive();  // whether offer_to_cancel() would ask
+// Prints `question`, and reads a line from the terminal. Empty after 30 seconds without a reply.
+std::string read_reply(std::string_view question);
 // Asks whether to continue, for a command that was released without a question. Scripts must keep
 // working, so this returns true without a terminal. No reply in 30 seconds means no.
 bool offer_to_cancel();

@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "access/rules/policies.h"
@@ -29,6 +31,12 @@ constexpr cluster::Advice kSignOnVariablesAdvice{
     "sso rm`.",
     "sso show"};
 
+constexpr cluster::Advice kClaimValuesAdvice{
+    "sso_claim_values",
+    "Create the missing policies, or ignore such values as the command explains. The people must "
+    "then sign in again.",
+    "sso show"};
+
 // The claim can name only stored policies.
 Result<void> store_built_in_policies(access::Transaction& transaction) {
   const std::string account = transaction.state().first_account().id;
@@ -44,16 +52,23 @@ Result<void> store_built_in_policies(access::Transaction& transaction) {
   return {};
 }
 
-Result<void> store_minio_sign_on(const node::MinioOpenId* declared, bool is_file_unread,
-                                 access::Transaction& transaction) {
+// `issuer` is empty unless discovery has revealed it.
+Result<access::PeopleChange> store_minio_sign_on(const node::Config& config,
+                                                 const std::string& issuer,
+                                                 std::optional<bool> has_same_people,
+                                                 access::Transaction& transaction) {
+  const node::MinioOpenId* declared = &config.startup.minio.openid;
   const access::Record* current = access::find_sign_on(transaction.state());
-  if (current != nullptr && current->is_mirrored()) return {};
+  if (current != nullptr && current->is_mirrored()) return access::PeopleChange{};
   // The apply file takes precedence, and may declare the current provider.
-  if (is_file_unread && current != nullptr && !access::is_from_minio(current->entity().sign_on()))
-    return {};
+  const node::ApplyFile* file = config.startup.apply_file.get();
+  if (file != nullptr && !file->read_error.empty() && current != nullptr &&
+      !access::is_from_minio(current->entity().sign_on()))
+    return access::PeopleChange{};
   access::pb::SignOn settings = access::default_sign_on();
   if (current != nullptr) settings.set_key_days(current->entity().sign_on().key_days());
   settings.set_minio_config_url(declared->config_url);
+  settings.set_minio_issuer(issuer);
   settings.set_client_id(declared->client_id);
   settings.set_secret(declared->client_secret);
   settings.set_scopes(declared->scopes);
@@ -61,9 +76,20 @@ Result<void> store_minio_sign_on(const node::MinioOpenId* declared, bool is_file
   if (!declared->display_name.empty()) settings.set_display_name(declared->display_name);
   for (const std::string& name : declared->role_policies) settings.add_role_policies(name);
   const std::string& url = declared->config_url;
-  PREDA_CHECK(access::set_sign_on(transaction, url.substr(0, url.find("/.well-known/")),
-                                  std::move(settings)));
-  return store_built_in_policies(transaction);
+  PREDA_CHECK(store_built_in_policies(transaction));
+  return access::set_sign_on(transaction, url.substr(0, url.find("/.well-known/")),
+                             std::move(settings), has_same_people);
+}
+
+// A rejected sign-in leaves no reason in the user, so a missing policy is only the likely one.
+bool may_have_rejected_for_values(const access::AccessState& state,
+                                  const access::Entity& provider) {
+  if (provider.is_mirrored() || !access::rejects_unknown_values(state, provider)) return false;
+  return std::ranges::any_of(access::list_entities(state, access::Entity::USER, provider.account()),
+                             [&provider](const access::Record* user) {
+                               const access::pb::Person& person = user->entity().person();
+                               return person.provider() == provider.id() && person.epoch() == 0;
+                             });
 }
 
 // Stores MinIO's variables, and checks the provider in the background, so that a slow provider
@@ -79,25 +105,35 @@ class SignOnWatch final : public PeriodicTask {
     return !undeclared_.empty() || !watched_.discovery_url.empty();
   }
 
-  // The task repeats this after a failure.
-  Task<void> declare() {
+  Location declared_location() const {
+    return Location::of_document(config().startup.minio.openid.config_url);
+  }
+
+  // The start does not wait for discovery. If only the issuer can show that the people are the
+  // same, or after any other failure, the task repeats this.
+  Task<void> declare() { return declare_for({}); }
+
+  Task<void> declare_for(std::string issuer) {
     if (!has_variables()) co_return;
-    const node::ApplyFile* file = config().startup.apply_file.get();
-    const bool is_file_unread = file != nullptr && !file->read_error.empty();
-    access::Edit edit =
-        std::bind_front(store_minio_sign_on, &config().startup.minio.openid, is_file_unread);
+    access::Edit edit = [this, &issuer](access::Transaction& transaction) -> Result<void> {
+      PREDA_CHECK(store_minio_sign_on(config(), issuer, std::nullopt, transaction));
+      return {};
+    };
     const auto stored = co_await host_.identities.change(
         std::move(edit), host_.env.clock.now() + kSignOnStoreTimeout);
     const std::string before = std::exchange(undeclared_, {});
     if (stored) co_return;
     undeclared_ = stored.error().to_string();
+    if (before.empty()) wake();
     if (undeclared_ != before)
       telemetry::log_warn("failed to store the MINIO_IDENTITY_OPENID variables",
                           {{"error", undeclared_}});
   }
 
-  // Returns why people cannot sign in there, or an empty string.
-  Task<std::string> probe(Location location) {
+  void mark_as_declared() { undeclared_.clear(); }
+
+  // Returns the issuer, or why people cannot sign in there.
+  Task<Result<std::string>> probe(Location location) {
     const auto found = co_await client_.discover(location);
     std::string problem;
     if (!found)
@@ -106,8 +142,19 @@ class SignOnWatch final : public PeriodicTask {
              !location.check_endpoint(found->token_url) ||
              !location.check_endpoint(found->keys_url))
       problem = location.discovery_url + " lacks an HTTPS URL for authorization, tokens or keys";
-    if (location == watched_) problem_ = problem;
-    co_return problem;
+    if (location == watched_) {
+      problem_ = problem;
+      issuer_ = problem.empty() ? found->issuer : "";
+    }
+    if (!problem.empty()) co_return make_error(ErrorCode::Unavailable, problem);
+    co_return found->issuer;
+  }
+
+  // Why people cannot sign in through the watched provider, or an empty string.
+  std::string watched_problem(const access::AccessState& state,
+                              const access::Record* provider) const {
+    if (provider == nullptr || issuer_.empty()) return problem_;
+    return access::explain_changed_issuer(state, provider->entity(), issuer_);
   }
 
   void watch(const access::Record* provider) {
@@ -116,6 +163,7 @@ class SignOnWatch final : public PeriodicTask {
     if (location == watched_) return;
     watched_ = std::move(location);
     problem_.clear();
+    issuer_.clear();
     recheck_at_ = {};
   }
 
@@ -130,7 +178,12 @@ class SignOnWatch final : public PeriodicTask {
       health.findings.push_back(
           {{.node = config().node_name, .advice = &advice}, "node " + config().node_name + text});
     };
-    if (!problem_.empty()) warn(kProviderAdvice, " cannot use the identity provider: " + problem_);
+    if (const std::string text = watched_problem(*snapshot->state, provider); !text.empty())
+      warn(kProviderAdvice, " cannot use the identity provider: " + text);
+    if (provider != nullptr && may_have_rejected_for_values(*snapshot->state, provider->entity()))
+      health.findings.push_back({{.advice = &kClaimValuesAdvice},
+                                 "people are suspended after a rejected sign-in, and any claim "
+                                 "value that names no policy or group rejects one"});
     if (!undeclared_.empty())
       warn(kSignOnVariablesAdvice,
            " has not stored its settings for single sign-on: " + undeclared_);
@@ -144,7 +197,11 @@ class SignOnWatch final : public PeriodicTask {
  private:
   Task<Result<void>> run_once() override {
     recheck_at_ = host_.env.clock.now() + kProviderRecheckAfter;
-    if (!undeclared_.empty()) co_await declare();
+    if (!undeclared_.empty()) {
+      const Result<std::string> found = co_await probe(declared_location());
+      std::string issuer = found ? *found : std::string{};
+      if (!undeclared_.empty()) co_await declare_for(std::move(issuer));
+    }
     PREDA_CO_TRY(const auto state,
                  co_await host_.identities.latest(host_.env.clock.now() + kSignOnStoreTimeout));
     watch(access::find_sign_on(*state));
@@ -157,10 +214,22 @@ class SignOnWatch final : public PeriodicTask {
   Location watched_;
   Instant recheck_at_{};
   std::string problem_;     // of `watched_`
+  std::string issuer_;      // of `watched_`; empty if unknown
   std::string undeclared_;  // why the variables are not stored
 };
 
 using SignOnCall = admin::FeatureCall<SignOnWatch>;
+
+void describe_sso_people(const access::AccessState& state, api::SsoStatus& status) {
+  const auto present = access::find_present_people(state);
+  for (const access::ProviderPeople& each : access::list_people(state)) {
+    api::SsoPeople people{each.label(), each.count};
+    if (present && present->provider_id == each.provider_id)
+      status.people = std::move(people);
+    else
+      status.former_people.push_back(std::move(people));
+  }
+}
 
 Task<Result<api::SsoStatus>> show_sso(const SignOnCall& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
@@ -178,9 +247,16 @@ Task<Result<api::SsoStatus>> show_sso(const SignOnCall& call) {
   std::string& uri = status.redirect_uri = node::console_url_of(call.feature.config());
   if (!uri.empty() && !uri.ends_with('/')) uri += '/';
   if (!uri.empty() && status.from_minio_variables) uri += "oauth_callback";
+  describe_sso_people(*state, status);
   if (provider == nullptr) co_return status;
+  status.has_client_secret = !provider->entity().sign_on().secret().empty();
+  status.skipped_policies = access::find_rejected_values(*state, provider->entity());
+  if (access::rejects_unknown_values(*state, provider->entity()))
+    status.rejects_unknown_values = true;
   const Location location = Location::of_sign_on(provider->entity());
-  std::string problem = co_await call.feature.probe(location);
+  const Result<std::string> issuer = co_await call.feature.probe(location);
+  std::string problem = issuer ? access::explain_changed_issuer(*state, provider->entity(), *issuer)
+                               : issuer.error().detail;
   if (!problem.empty()) status.problem = std::move(problem);
   co_return status;
 }
@@ -191,23 +267,44 @@ Error declared_by_variables() {
                     "or remove them, and restart the nodes. Only --key-days has no variable");
 }
 
-Task<Result<api::SsoStatus>> set_sso(const SignOnCall& call, api::SsoSettings request) {
+Task<Result<api::SsoStatus>> set_sso(const SignOnCall& call, api::SetSso request) {
   if (call.feature.has_variables() && (request.url || request.client_id || request.client_secret ||
                                        request.display_name || request.scopes || request.claim))
     co_return declared_by_variables();
-  if (request.url) {
-    request.url = request.url->substr(0, request.url->find("/.well-known/openid-configuration"));
-    const Location location = Location::of_issuer(*request.url);
-    const std::string problem = co_await call.feature.probe(location);
-    if (!problem.empty())
-      co_return make_error(ErrorCode::InvalidArgument,
-                           "changed nothing, because the provider's discovery failed: " + problem);
+  // The variables cannot answer the question, so this request stores them with its answer.
+  const bool stores_variables = call.feature.has_variables() && request.same_people.has_value();
+  std::string issuer;
+  if (request.url || stores_variables) {
+    Location location = call.feature.declared_location();
+    if (request.url) {
+      request.url = request.url->substr(0, request.url->find("/.well-known/openid-configuration"));
+      location = Location::of_issuer(*request.url, true);
+    }
+    const Result<std::string> found = co_await call.feature.probe(location);
+    if (!found)
+      co_return make_error(
+          ErrorCode::InvalidArgument,
+          "changed nothing, because the provider's discovery failed: " + found.error().detail);
+    issuer = *found;
   }
-  access::Edit edit = [&request](access::Transaction& transaction) {
-    return admin::put_sso(transaction, request);
+  access::PeopleChange change;
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    change = {};
+    if (stores_variables) {
+      PREDA_TRY(change, store_minio_sign_on(call.feature.config(), issuer, request.same_people,
+                                            transaction));
+    }
+    PREDA_TRY(const access::PeopleChange further, admin::change_sso(transaction, request));
+    change.kept += further.kept;
+    change.released += further.released;
+    return {};
   };
   PREDA_CO_CHECK(co_await admin::edit_identities(call, std::move(edit)));
-  co_return co_await show_sso(call);
+  if (stores_variables) call.feature.mark_as_declared();
+  PREDA_CO_TRY(api::SsoStatus status, co_await show_sso(call));
+  if (change.kept > 0) status.kept_users = change.kept;
+  if (change.released > 0) status.released_users = change.released;
+  co_return status;
 }
 
 // Also with MinIO's variables, so that a compromised provider can be removed without a restart.

@@ -66,6 +66,9 @@ export function SignOnOrigin({ entity: { person, sso_group: group, disabled } }:
     );
   if (!person) return null;
   const hasAccess = person.keys_end_ms > Date.now();
+  const suspension = person.has_former_provider
+    ? "Suspended, because people no longer sign in through this provider"
+    : "Suspended until the next sign-in";
   return (
     <Card title="Single sign-on" description="Each sign-in updates the groups. Its time is recorded once a day.">
       <div class="person">
@@ -74,10 +77,7 @@ export function SignOnOrigin({ entity: { person, sso_group: group, disabled } }:
             ["Provider", <Name value={person.provider || "Deleted"} />],
             ["Subject", <Name value={person.subject} />],
             ["Last sign-in", formatTime(person.signed_in_ms)],
-            !disabled && [
-              "Keys and links",
-              hasAccess ? `Work until ${formatTime(person.keys_end_ms)}` : "Suspended until the next sign-in",
-            ],
+            !disabled && ["Keys and links", hasAccess ? `Work until ${formatTime(person.keys_end_ms)}` : suspension],
           ]}
         />
       </div>

@@ -10,7 +10,6 @@
 #include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
 #include "access/rules/revoked_secrets.h"
-#include "access/rules/sign_on.h"
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/followed_entries.h"
@@ -314,20 +313,6 @@ Result<void> put_declared_sso(access::Transaction& transaction, const std::strin
   if (!manifest.sso) return {};
   if (account_id != transaction.state().first_account().id)
     return make_error(ErrorCode::InvalidArgument, "only the first account can declare [sso]");
-  // A file must apply while the provider is down, so it cannot tell a new URL from a mistyped one.
-  const access::AccessState& state = transaction.state();
-  const access::Record* current = access::find_sign_on(state);
-  const auto is_active_person = [&](const access::Record* user) {
-    return user->entity().has_person() &&
-           !access::must_sign_in(state, user->entity(), transaction.now_ms());
-  };
-  if (current != nullptr && manifest.sso->url && *manifest.sso->url != current->entity().url() &&
-      std::ranges::any_of(access::list_entities(state, access::Entity::USER, account_id),
-                          is_active_person))
-    return make_error(ErrorCode::InvalidArgument,
-                      "[sso] would replace " + current->entity().url() +
-                          ", through which people have signed in. Correct the url, or first change "
-                          "it with `predastore sso set`, which checks the provider");
   return about_entry("sso", "settings", put_sso(transaction, *manifest.sso));
 }
 

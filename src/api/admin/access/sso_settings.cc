@@ -4,11 +4,16 @@
 #include <string>
 #include <utility>
 
-#include "access/rules/sign_on.h"
-
 namespace predastore::admin {
 
 Result<void> put_sso(access::Transaction& transaction, const api::SsoSettings& settings) {
+  PREDA_CHECK(change_sso(transaction, {settings}));
+  return {};
+}
+
+Result<access::PeopleChange> change_sso(access::Transaction& transaction,
+                                        const api::SetSso& request) {
+  const api::SsoSettings& settings = request;
   const access::Record* current = access::find_sign_on(transaction.state());
   const access::Entity& provider =
       current != nullptr ? current->entity() : access::Entity::default_instance();
@@ -16,10 +21,13 @@ Result<void> put_sso(access::Transaction& transaction, const api::SsoSettings& s
   if (url.empty())
     return make_error(ErrorCode::InvalidArgument,
                       "single sign-on needs the provider's URL and a client id");
+  access::pb::SignOn next = current != nullptr ? provider.sign_on() : access::default_sign_on();
   // Another provider must not receive the stored secret.
-  access::pb::SignOn next = url == provider.url() ? provider.sign_on() : access::default_sign_on();
+  if (url != provider.url() && url != access::issuer_of(provider) && request.same_people != true)
+    next.clear_secret();
   if (settings.url && access::is_from_minio(next)) {
     next.clear_minio_config_url();
+    next.clear_minio_issuer();
     next.clear_role_policies();
     next.set_claim(access::default_sign_on().claim());
   }
@@ -30,7 +38,13 @@ Result<void> put_sso(access::Transaction& transaction, const api::SsoSettings& s
   std::ranges::replace(*next.mutable_scopes(), ',', ' ');  // MinIO's separator
   if (settings.claim) next.set_claim(*settings.claim);
   if (settings.key_days) next.set_key_days(*settings.key_days);
-  return access::set_sign_on(transaction, url, std::move(next));
+  PREDA_TRY(access::PeopleChange change,
+            access::set_sign_on(transaction, url, std::move(next), request.same_people));
+  if (!request.people_of) return change;
+  PREDA_TRY(const auto adopted, access::adopt_people(transaction, *request.people_of));
+  change.kept += adopted.kept;
+  change.released += adopted.released;
+  return change;
 }
 
 std::optional<api::SsoSettings> get_sso(const access::AccessState& state) {
@@ -49,10 +63,13 @@ std::optional<api::Person> describe_person(const access::AccessState& state,
                                            const access::Entity& user) {
   if (!user.has_person()) return std::nullopt;
   const access::Record* provider = state.find_by_id(user.person().provider());
-  return api::Person{.provider = provider != nullptr ? provider->entity().url() : std::string{},
+  api::Person person{.provider = provider != nullptr ? provider->entity().url() : std::string{},
                      .subject = user.person().subject(),
                      .signed_in_ms = user.person().verified_ms(),
                      .keys_end_ms = access::access_end_ms(state, user.person())};
+  if (provider == nullptr || provider != access::find_sign_on(state))
+    person.has_former_provider = true;
+  return person;
 }
 
 }  // namespace predastore::admin

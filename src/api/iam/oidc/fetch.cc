@@ -10,11 +10,6 @@
 
 namespace predastore::iam::oidc {
 
-bool is_loopback_url(const std::string& url) {
-  const auto endpoint = outbound::parse_url(url);
-  return endpoint && endpoint->is_loopback;
-}
-
 Result<void> check_url(const std::string& url, bool allows_loopback) {
   const auto endpoint = outbound::parse_url(url);
   if (!endpoint || endpoint->target.find_first_of("?#") == 0 ||
@@ -37,19 +32,25 @@ bool is_allowed_address(std::string_view address, bool allows_loopback) {
   return !is_in("0.0.0.0/8") && !is_in("::") && outbound::is_webhook_address(address);
 }
 
-Location Location::of_issuer(const std::string& issuer) {
+Location Location::of_issuer(const std::string& issuer, bool is_of_first_account) {
   return {issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration",
-          issuer};
+          issuer, is_of_first_account};
+}
+
+Location Location::of_document(const std::string& discovery_url) {
+  return {.discovery_url = discovery_url, .allows_loopback = true};
 }
 
 Location Location::of_sign_on(const meta::pb::Entity& provider) {
   const std::string& url = provider.sign_on().minio_config_url();
-  return url.empty() ? of_issuer(provider.url()) : Location{url};
+  return url.empty() ? of_issuer(provider.url(), true) : of_document(url);
 }
 
 Result<void> Location::check_endpoint(const std::string& url) const {
   if (issuer.empty() && discovery_url.starts_with("http://") && outbound::parse_url(url)) return {};
-  return check_url(url, is_loopback_url(discovery_url));
+  // A remote document must not direct requests to the node's local services, which have no HTTPS.
+  const auto document = outbound::parse_url(discovery_url);
+  return check_url(url, allows_loopback && document && document->is_loopback);
 }
 
 Task<Result<Discovery>> ProviderClient::discover(Location location) {
@@ -78,7 +79,7 @@ Task<Result<Discovery>> ProviderClient::discover(Location location) {
 Task<Result<std::string>> ProviderClient::fetch(outbound::Request request, Location location) {
   constexpr std::size_t kDocumentMaxBytes = 256 * 1024;
   PREDA_CO_CHECK(location.check_endpoint(request.url));
-  const bool allows_loopback = is_loopback_url(location.discovery_url);
+  const bool allows_loopback = location.allows_loopback;
   std::unique_ptr<outbound::Client>& client = clients_[allows_loopback];
   if (client == nullptr) {
     outbound::Options options{.request_timeout = 5s};

@@ -16,7 +16,6 @@ class Entity;
 // reach services that trust the node's own host or link.
 namespace predastore::iam::oidc {
 
-bool is_loopback_url(const std::string& url);
 // Requires HTTPS, except on a loopback host where that is allowed.
 Result<void> check_url(const std::string& url, bool allows_loopback);
 // Applies to the address that a host name resolves to.
@@ -27,8 +26,11 @@ struct Location {
   // Empty if the discovery document defines it, as with MinIO's variables. If such a document comes
   // over plain HTTP, its endpoints may use that too.
   std::string issuer{};
+  // Whether a host name may resolve to a loopback address: only for the first account.
+  bool allows_loopback = false;
 
-  static Location of_issuer(const std::string& issuer);
+  static Location of_issuer(const std::string& issuer, bool is_of_first_account);
+  static Location of_document(const std::string& discovery_url);  // from MinIO's variables
   static Location of_sign_on(const meta::pb::Entity& provider);
   const std::string& name() const { return issuer.empty() ? discovery_url : issuer; }
   Result<void> check_endpoint(const std::string& url) const;

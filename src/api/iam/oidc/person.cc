@@ -44,7 +44,22 @@ std::string person_name_of(const boost::json::object& claims, bool is_for_minio)
   return with_suffix("person");
 }
 
+// Amazon Cognito sends a string.
+bool has_unverified_email(const boost::json::object& claims) {
+  const boost::json::value* verified = claims.if_contains("email_verified");
+  if (verified != nullptr && verified->is_bool()) return !verified->get_bool();
+  return string_member(claims, "email_verified") == "false";
+}
+
 }  // namespace
+
+Lacking find_lacking(const boost::json::object& claims, const access::pb::SignOn& settings) {
+  if (settings.role_policies().empty() &&
+      (find_claim(claims, settings.claim()) == nullptr ||
+       (settings.claim() == "email" && !claims.contains("email_verified"))))
+    return Lacking::grants;
+  return claims.contains("preferred_username") ? Lacking::nothing : Lacking::name;
+}
 
 Result<access::PersonClaims> read_person(const boost::json::object& claims,
                                          const access::Entity& provider, TokenSource source) {
@@ -65,7 +80,12 @@ Result<access::PersonClaims> read_person(const boost::json::object& claims,
                               .subject = string_member(claims, "sub"),
                               .name = person_name_of(claims, access::is_from_minio(settings)),
                               .values = values_of(claim),
-                              .may_be_replayed = source == TokenSource::client};
+                              .may_be_replayed = source == TokenSource::client,
+                              .issuer = string_member(claims, "iss")};
+  if (settings.claim() == "email" && has_unverified_email(claims)) {
+    person.values.clear();
+    person.objection = "the provider has not verified your email address. Verify it there first";
+  }
   // MinIO separates policies by commas, whereas the name of an LDAP group contains them.
   if (access::is_from_minio(settings)) {
     for (const std::string& list : std::exchange(person.values, {})) {
@@ -86,7 +106,9 @@ Task<Result<std::string>> commit_sign_in(access::AccessCache* identities,
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
     PREDA_TRY(outcome, access::sign_in_person(transaction, claims));
     changed_arn.clear();
-    for (const auto& change : transaction.changes()) changed_arn = change.after->arn;
+    for (const auto& change : transaction.changes()) {
+      if (change.after->entity().has_person()) changed_arn = change.after->arn;
+    }
     return {};
   };
   PREDA_CO_CHECK(co_await identities->change(std::move(edit), deadline));

@@ -14,6 +14,10 @@ enum class TokenSource : std::uint8_t {
   client,     // possibly old, and possibly without the claims of UserInfo
 };
 
+// What the claims of an ID token lack, and UserInfo might have.
+enum class Lacking : std::uint8_t { nothing, name, grants };
+Lacking find_lacking(const boost::json::object& claims, const access::pb::SignOn& settings);
+
 // Unauthorized if the claims cannot tell which groups the person has.
 Result<access::PersonClaims> read_person(const boost::json::object& claims,
                                          const access::Entity& provider, TokenSource source);

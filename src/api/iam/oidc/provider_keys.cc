@@ -27,13 +27,15 @@ Task<Result<KeySet>> discover_keys(ProviderClient& client, const Location& locat
 
 Task<Result<KeySetPtr>> ProviderKeys::keys_for(Location location, const Jwt& token,
                                                Instant deadline) {
-  std::shared_ptr<Entry>& slot = entries_[location.issuer + " " + location.discovery_url];
+  std::shared_ptr<Entry>& slot = entries_[(location.allows_loopback ? "+" : "-") + location.issuer +
+                                          " " + location.discovery_url];
   if (slot == nullptr) slot = std::make_shared<Entry>();
   const std::shared_ptr<Entry> entry = slot;
   for (bool has_time = true; has_time;) {
     const Instant now = env_.clock.now();
     if (now >= entry->fetched_at + kKeysLifetime) entry->keys.reset();
-    const bool has_key = entry->keys != nullptr && has_key_for(*entry->keys, token);
+    const bool has_key = entry->keys != nullptr && has_key_for(*entry->keys, token) &&
+                         string_member(token.claims, "iss") == entry->issuer;
     if (now < entry->retry_at || (has_key && now < entry->fetched_at + kRenewAfter)) break;
     if (!entry->is_fetching && fetch_count_ < kFetchesMax) {
       co_await renew(location, *entry);

@@ -39,7 +39,7 @@ class ProviderKeys {
 
   Environment env_;
   ProviderClient client_;
-  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by the location's two URLs
+  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by all fields of the location
   std::size_t fetch_count_ = 0;
   Signal fetched_;
 };

@@ -6,8 +6,8 @@
 #include "access/identity/principals.h"
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
+#include "access/rules/skipped_policies.h"
 #include "base/reason.h"
-#include "importer/iam/iam_records.h"
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
@@ -65,7 +65,7 @@ Result<Parent> authorize_on_parent(const Call& call, std::string_view action,
     const Record* user = call.find(Entity::USER, name);
     if (user == nullptr) return authorize_on_root(call, action);
     // An import gives the keys of MinIO's root to a user of that name.
-    if (access::find_named(user->entity().tags(), importer::kMinioNameTag) == nullptr)
+    if (access::find_named(user->entity().tags(), access::kMinioNameTag) == nullptr)
       return invalid(name + " names both a user and a root key. Rename the user");
   }
   if (name.empty() && call.caller().type != access::Identity::Type::user)

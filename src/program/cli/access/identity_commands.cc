@@ -42,8 +42,11 @@ void print_entity(const api::EntityDetails& entity) {
     row("provider", {person->provider.empty() ? "deleted" : person->provider});
     row("subject", {person->subject});
     row("signed in (UTC)", {time_text(person->signed_in_ms)});
-    row("keys end (UTC)", {person->keys_end_ms > 0 ? time_text(person->keys_end_ms)
-                                                   : "suspended until the next sign-in"});
+    const char* suspension =
+        person->has_former_provider == true
+            ? "suspended: people no longer sign in through this provider. See `predastore sso show`"
+            : "suspended until the next sign-in";
+    row("keys end (UTC)", {person->keys_end_ms > 0 ? time_text(person->keys_end_ms) : suspension});
   }
   row("sso group", {entity.sso_group.value_or("")});
   row("policies", entity.policies);

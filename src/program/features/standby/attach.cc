@@ -17,8 +17,7 @@ namespace predastore::features {
 namespace {
 
 constexpr cluster::Advice kRevokedKeysAdvice{
-    "standby_revoked_keys",
-    "List the keys at the standby, and run `predastore key disable` for each at the source.",
+    "standby_revoked_keys", "List them at the standby, and disable each at the source.",
     "standby problems"};
 
 Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
@@ -30,10 +29,10 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
   FeatureHealth health = notes ? judge_standby(snapshot, *notes) : judge_standby(snapshot);
   if (!notes)
     health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
-  else if (std::ranges::count(*notes, std::string{standby::kRevokedHereNote},
-                              &standby::MirrorNote::detail) > 0)
-    health.findings.push_back({{.advice = &kRevokedKeysAdvice},
-                               "keys that are revoked here were found valid at the source"});
+  else if (standby::has_revocation_note(*notes))
+    health.findings.push_back(
+        {{.advice = &kRevokedKeysAdvice},
+         "keys or users that are revoked here were found valid at the source"});
   if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
@@ -45,8 +44,9 @@ Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant dead
   PREDA_CO_TRY(const auto contacts, co_await standby::kContacts.list(host->meta, deadline));
   for (const auto& [id, contact] : contacts) {
     if (contact.has_revoked_keys && contact.condition != standby::Condition::ended)
-      health.findings.push_back({{.advice = &kRevokedKeysAdvice, .resource = id},
-                                 "standby " + id + " has found revoked keys that are valid here"});
+      health.findings.push_back(
+          {{.advice = &kRevokedKeysAdvice, .resource = id},
+           "standby " + id + " has found revoked keys or users that are valid here"});
   }
   co_return health;
 }

@@ -7,6 +7,7 @@
 #include "access/identity/credentials.h"
 #include "access/rules/sign_on.h"
 #include "base/text.h"
+#include "env/testing/fakes.h"
 #include "meta/state/keys.h"
 
 // These bytes are released. A failure means that the code must change, not the test.
@@ -51,6 +52,23 @@ TEST(AccessGolden, only_the_people_of_the_current_provider_have_access) {
   EXPECT_EQ(access_end_ms(*state, state->find_by_id("AIDA1")->entity().person()), 259'200'005);
   for (const char* id : {"AIDA2", "AIDA3"})
     EXPECT_EQ(access_end_ms(*state, state->find_by_id(id)->entity().person()), 0);
+}
+
+TEST(AccessGolden, people_of_a_replaced_or_deleted_provider_regain_their_users) {
+  fakes::TestWorld world;
+  Transaction transaction{golden_state(23), WallTime{}, world.random};
+  const auto user_of_subject = [&transaction](const char* subject, const char* name) {
+    const auto outcome = sign_in_person(transaction, {"AOPA2", subject, name});
+    return outcome ? outcome->user_id : outcome.error().detail;
+  };
+  EXPECT_NE(user_of_subject("2", "bob").find("former identity provider"), std::string::npos);
+  EXPECT_EQ(adopt_people(transaction, "https://old.test").value().kept, 1U);
+  EXPECT_EQ(transaction.state().find_by_id("AOPA1"), nullptr);
+  EXPECT_EQ(user_of_subject("2", "bob"), "AIDA2");
+  EXPECT_NE(user_of_subject("3", "eve"), "AIDA3");
+  EXPECT_EQ(adopt_people(transaction, "AOPA0").value().kept, 1U);
+  EXPECT_EQ(user_of_subject("3", "eve"), "AIDA3");
+  EXPECT_EQ(user_of_subject("1", "renamed"), "AIDA1");
 }
 
 TEST(AccessGolden, a_token_of_format_1_opens) {

@@ -8,6 +8,7 @@
 
 #include "access/rules/key_users.h"
 #include "access/rules/keys.h"
+#include "access/rules/people.h"
 #include "access/rules/policies.h"
 
 namespace predastore::access {
@@ -130,6 +131,9 @@ Result<const Record*> put_entity(Transaction& transaction, Entity entity) {
 // What must be done before the entity can be deleted; empty if nothing.
 std::string_view deletion_obstacle(const AccessState& state, const Entity& entity) {
   if (entity.account() == kAwsAccount) return "it is an AWS managed policy";
+  if (entity.has_sign_on() && has_people(state, entity.id()))
+    return "people sign in through it. To end the sessions of workloads, run `predastore role "
+           "revoke`. To suspend the people too, run `predastore sso rm` first";
   if (!entity.inline_policies().empty()) return "delete its inline policies first";
   if (!entity.attached_policies().empty()) return "detach its policies first";
   if (!entity.groups().empty()) return "remove it from its groups first";

@@ -36,7 +36,8 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity);
 // Creates an entity of another system, which may have 100 policies and 100 groups. It keeps its id
 // if it has one. The caller checks entities_per_account(), so that the cost of many is linear.
 Result<const Record*> import_entity(Transaction& transaction, Entity entity);
-// Conflict while it has keys, policies, memberships or old versions, or is attached.
+// Conflict while it has keys, policies, memberships or old versions, is attached, or is the
+// provider through which people have signed in.
 Result<void> delete_entity(Transaction& transaction, const Record& record);
 
 // Edits an unsaved user. No key of a disabled user is usable, whatever its own state, and its

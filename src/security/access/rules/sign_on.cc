@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
+#include "access/rules/skipped_policies.h"
 #include "base/text.h"
 #include "digest/hash.h"
 
@@ -20,7 +22,8 @@ constexpr std::int64_t kSignOnDayMs = 86'400'000;
 constexpr std::uint32_t kKeyDaysDefault = 30;
 constexpr std::uint32_t kKeyDaysMax = 3650;
 constexpr std::size_t kShownClaimValuesMax = 20;
-// The mapping of a group that stands in for claimed policies that do not exist.
+// The mapping of a group that stands in for claimed policies that do not exist. Its existence is
+// also the operator's consent to ignore them where no list of skipped policies is stored.
 constexpr std::string_view kOtherClaimValues = "*";
 
 // Each request to the provider checks its URL exactly.
@@ -66,6 +69,81 @@ std::string claim_values_text(const std::vector<std::string>& values) {
   return fmt::to_string(fmt::join(shown, ", "));
 }
 
+// Tags do not count, and the older policy wins, so that neither iam:TagPolicy nor iam:CreatePolicy
+// can change what a name refers to.
+const Entity* find_claimed_policy(const AccessState& state, const Entity& provider,
+                                  const std::string& claimed) {
+  const Entity* oldest = nullptr;
+  for (const std::string& name : {claimed, substitute_name(Entity::POLICY, claimed)}) {
+    const auto found = get_entity(state, Entity::POLICY, provider.account(), name);
+    if (!found || (*found)->is_mirrored() != provider.is_mirrored()) continue;
+    const Entity& managed = (*found)->entity();
+    if (managed.name() != name) continue;  // MinIO's names are case-sensitive
+    if (oldest == nullptr || managed.created_ms() < oldest->created_ms()) oldest = &managed;
+  }
+  return oldest;
+}
+
+// The ids of the groups, by the claim value that they follow.
+std::multimap<std::string, std::string> mapped_groups_of(const AccessState& state,
+                                                         const Entity& provider) {
+  std::multimap<std::string, std::string> groups;
+  for (const Record* group : list_entities(state, Entity::GROUP, provider.account())) {
+    if (!group->entity().sso_group().empty() && group->is_mirrored() == provider.is_mirrored())
+      groups.emplace(group->entity().sso_group(), group->entity().id());
+  }
+  return groups;
+}
+
+bool claims_policies(const pb::SignOn& settings) {
+  return is_from_minio(settings) && settings.role_policies().empty();
+}
+
+// With MinIO's variables, only discovery reveals the issuer. While one of the two is unknown, the
+// address of the discovery document decides.
+bool is_same_issuer(const Record* previous, const std::string& url, const pb::SignOn& settings) {
+  if (previous == nullptr) return false;
+  const Entity& provider = previous->entity();
+  if (!is_from_minio(settings)) return url == issuer_of(provider);
+  if (settings.minio_issuer() == issuer_of(provider)) return true;
+  return (settings.minio_issuer().empty() || provider.sign_on().minio_issuer().empty()) &&
+         (url == provider.url() ||
+          settings.minio_config_url() == provider.sign_on().minio_config_url());
+}
+
+std::string ask_about_people(const ProviderPeople& people, const std::string& issuer) {
+  return fmt::format(
+      "people have signed in through {} (users: {}), and the new provider is {}. If it identifies "
+      "them by the same sub claims, run `predastore sso set` with --same-people, and they keep "
+      "their users and keys. Otherwise use --new-people, which suspends those users",
+      people.provider != nullptr ? people.label() : "a deleted provider", people.count, issuer);
+}
+
+// The unsaved record for `url`. People and their sessions refer to a record's id, so the record
+// `previous` moves to the new URL if `inherits` and no role needs it.
+Entity prepare_provider(Transaction& transaction, const std::string& url, const Record* previous,
+                        bool inherits) {
+  const AccessState& state = transaction.state();
+  const Entity fresh = new_entity(Entity::PROVIDER, state.first_account().id, url);
+  Entity provider = fresh;
+  if (const auto stored = get_entity(state, Entity::PROVIDER, fresh.account(), fresh.name())) {
+    provider = (*stored)->entity();
+    // A record's name ignores the scheme and the case, so it can belong to another issuer.
+    const bool is_previous = previous != nullptr && previous->entity().id() == provider.id();
+    if (is_previous ? !inherits : provider.url() != url && has_people(state, provider.id())) {
+      transaction.erase(**stored);
+      provider.clear_id();
+    }
+  } else if (inherits && previous != nullptr && previous->entity().client_ids().empty()) {
+    provider = previous->entity();
+  }
+  if (provider.client_ids().empty()) {
+    provider.set_url(url);
+    provider.set_name(fresh.name());
+  }
+  return provider;
+}
+
 class PersonSignIn {
  public:
   PersonSignIn(Transaction& transaction, const Entity& provider, const PersonClaims& claims)
@@ -92,56 +170,46 @@ class PersonSignIn {
   }
 
  private:
-  bool is_usable(const Record* record) const {
-    return record->is_mirrored() == provider_.is_mirrored();
-  }
-
   void find_grants() {
     const std::set<std::string> values{claims_.values.begin(), claims_.values.end()};
-    // MinIO's built-in policy `diagnostics` has no equivalent, and denies nothing.
-    std::set<std::string> known{"", "diagnostics"};
-    std::set<std::string> fallback_groups;
-    for (const Record* group : list_entities(state_, Entity::GROUP, provider_.account())) {
-      const std::string& value = group->entity().sso_group();
-      if (value.empty() || !is_usable(group)) continue;
-      if (value == kOtherClaimValues) fallback_groups.insert(group->entity().id());
-      if (!values.contains(value)) continue;
-      groups_.insert(group->entity().id());
-      if (settings_.role_policies().empty()) known.insert(value);
+    const auto mapped = mapped_groups_of(state_, provider_);
+    for (const auto& [value, id] : mapped) {
+      if (values.contains(value)) groups_.insert(id);
     }
-    if (!is_from_minio(settings_)) return;
-    const Strings& fixed = settings_.role_policies();
-    std::set<std::string> wanted{fixed.begin(), fixed.end()};
-    if (fixed.empty()) wanted = values;
-    for (const std::string& name : wanted) {
-      if (const Entity* managed = find_policy(name))
-        policies_.insert(managed->id());
-      else if (!known.contains(name))
-        missing_.push_back(name);
+    for (const std::string& name : settings_.role_policies()) {
+      if (!add_policy(name) && !is_placeholder(name)) missing_.push_back(name);
     }
+    if (claims_policies(settings_)) add_claimed_policies(values, mapped);
     if (missing_.empty()) return;
-    if (fixed.empty() && !fallback_groups.empty()) {
-      missing_.clear();
-      if (!groups_.empty() || !policies_.empty()) groups_.merge(fallback_groups);
-      return;
-    }
-    // A missing policy may have had a Deny, for example one that an import has skipped.
+    // A missing policy may have had a Deny.
     groups_.clear();
     policies_.clear();
   }
 
-  // Tags do not count, and the older policy wins, so that neither iam:TagPolicy nor
-  // iam:CreatePolicy can change what a name refers to.
-  const Entity* find_policy(const std::string& claimed) const {
-    const Entity* oldest = nullptr;
-    for (const std::string& name : {claimed, substitute_name(Entity::POLICY, claimed)}) {
-      const auto found = get_entity(state_, Entity::POLICY, provider_.account(), name);
-      if (!found || !is_usable(*found)) continue;
-      const Entity& managed = (*found)->entity();
-      if (managed.name() != name) continue;  // MinIO's names are case-sensitive
-      if (oldest == nullptr || managed.created_ms() < oldest->created_ms()) oldest = &managed;
+  void add_claimed_policies(const std::set<std::string>& values,
+                            const std::multimap<std::string, std::string>& mapped) {
+    const bool is_strict = rejects_unknown_values(state_, provider_);
+    bool has_unknown = false;
+    for (const std::string& name : values) {
+      if (add_policy(name) || is_placeholder(name) || mapped.contains(name)) continue;
+      has_unknown = true;
+      if (is_strict || contains(skipped_policies(state_), name)) missing_.push_back(name);
     }
-    return oldest;
+    if (!has_unknown || (groups_.empty() && policies_.empty())) return;
+    for (const auto& [value, id] : mapped) {
+      if (value == kOtherClaimValues) groups_.insert(id);
+    }
+  }
+
+  // MinIO's built-in policy `diagnostics` has no equivalent, and denies nothing.
+  static bool is_placeholder(const std::string& name) {
+    return name.empty() || name == "diagnostics";
+  }
+
+  bool add_policy(const std::string& name) {
+    const Entity* managed = find_claimed_policy(state_, provider_, name);
+    if (managed != nullptr) policies_.insert(managed->id());
+    return managed != nullptr;
   }
 
   const Entity* find_user() const {
@@ -191,6 +259,7 @@ class PersonSignIn {
   std::string explain_no_grant() const {
     if (!settings_.role_policies().empty())
       return "a policy of MINIO_IDENTITY_OPENID_ROLE_POLICY does not exist. Ask an administrator";
+    if (!claims_.objection.empty()) return claims_.objection;
     if (claims_.values.empty())
       return fmt::format(
           "the provider sent no value of the claim \"{}\" for {}. Ask an "
@@ -199,9 +268,12 @@ class PersonSignIn {
     if (!missing_.empty())
       return fmt::format(
           "the claim \"{}\" names policies that do not exist, and that might deny access: {}. Ask "
-          "an administrator to create them, or to accept such values with `predastore group create "
-          "others --sso-group '*'`",
-          settings_.claim(), claim_values_text(missing_));
+          "an administrator to {}",
+          settings_.claim(), claim_values_text(missing_),
+          rejects_unknown_values(state_, provider_)
+              ? "create them, or to ignore such values with `predastore group create others "
+                "--sso-group '*'`"
+              : "create them, because the import from MinIO has skipped them");
     return fmt::format("no {} grants access to {}. Ask an administrator. The provider sent: {}",
                        is_from_minio(settings_) ? "policy" : "group", claims_.name,
                        claim_values_text(claims_.values));
@@ -220,9 +292,14 @@ class PersonSignIn {
     Entity user = new_entity(Entity::USER, provider_.account(), claims_.name);
     if (std::string reason = add_grants(user); !reason.empty())
       return denied_sign_in(std::move(reason));
+    const auto namesake = get_entity(state_, Entity::USER, user.account(), user.name());
+    if (namesake && (*namesake)->entity().has_person() &&
+        (*namesake)->entity().person().provider() != provider_.id())
+      return denied_sign_in("the name " + user.name() +
+                            " belongs to a user of a former identity provider. Ask an "
+                            "administrator; `predastore sso show` explains what to do");
     // MinIO's admin API also addresses users by the ids of their keys.
-    if (get_entity(state_, Entity::USER, user.account(), user.name()) ||
-        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root" ||
+    if (namesake || get_key(state_, user.name()) || policy::fold_case(user.name()) == "root" ||
         user.name().starts_with("key-PS"))
       return denied_sign_in("the name " + user.name() +
                             " belongs to another user. Change your name at the provider, or ask an "
@@ -282,32 +359,78 @@ pb::SignOn default_sign_on() {
   return settings;
 }
 
-Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::SignOn settings) {
+std::optional<ProviderPeople> find_present_people(const AccessState& state) {
+  const Record* current = find_sign_on(state);
+  std::optional<ProviderPeople> found;
+  for (const ProviderPeople& people : list_people(state)) {
+    if (current != nullptr
+            ? people.provider == current
+            : !people.are_mirrored && (!found || people.signed_in_ms > found->signed_in_ms))
+      found = people;
+  }
+  return found;
+}
+
+Result<PeopleChange> set_sign_on(Transaction& transaction, const std::string& url,
+                                 pb::SignOn settings, std::optional<bool> has_same_people) {
   const AccessState& state = transaction.state();
   PREDA_CHECK(check_sign_on(url, settings));
-  Entity provider = new_entity(Entity::PROVIDER, state.first_account().id, url);
-  const std::string name = provider.name();
-  auto stored = get_entity(state, Entity::PROVIDER, provider.account(), name);
-  // Correcting the final slash must not separate people from their users.
-  if (!stored)
-    stored = get_entity(state, Entity::PROVIDER, provider.account(),
-                        name.ends_with('/') ? name.substr(0, name.size() - 1) : name + "/");
-  if (stored) provider = (*stored)->entity();
-  // Roles can use a provider only if it has client ids.
-  if (provider.url() != url && !provider.client_ids().empty() && !is_from_minio(settings))
-    return make_error(ErrorCode::Conflict,
-                      "the provider is registered as " + provider.url() + ". Use that URL");
-  if (provider.client_ids().empty()) {
-    provider.set_url(url);
-    provider.set_name(name);
-  }
-  const bool keeps_people = provider.has_sign_on() && grants_alike(provider.sign_on(), settings);
-  settings.set_epoch(keeps_people ? provider.sign_on().epoch()
+  const Record* current = find_sign_on(state);
+  const ProviderPeople people = find_present_people(state).value_or(ProviderPeople{});
+  const Record* previous = people.count > 0 ? people.provider : current;
+  const bool is_same = is_same_issuer(previous, url, settings);
+  if (people.count > 0 && !is_same && !has_same_people.has_value())
+    return make_error(
+        ErrorCode::InvalidArgument,
+        ask_about_people(people, settings.minio_issuer().empty() ? url : settings.minio_issuer()));
+  const bool inherits = people.count == 0 || is_same || has_same_people.value_or(false);
+
+  if (previous != nullptr && is_same && is_from_minio(settings) && settings.minio_issuer().empty())
+    settings.set_minio_issuer(previous->entity().sign_on().minio_issuer());
+  if (state.feature_level() < feature::kDiscoveredIssuer) settings.clear_minio_issuer();
+  const bool keeps_access =
+      inherits && current != nullptr && grants_alike(current->entity().sign_on(), settings);
+  settings.set_epoch(keeps_access ? current->entity().sign_on().epoch()
                                   : transaction.generator().next_u64() | 1U);
-  *provider.mutable_sign_on() = std::move(settings);
   PREDA_CHECK(remove_sign_on(transaction));
-  PREDA_CHECK(save_entity(transaction, std::move(provider)));
-  return {};
+  Entity provider = prepare_provider(transaction, url, previous, inherits);
+  if (provider.url() != url && !is_from_minio(settings))
+    return make_error(ErrorCode::Conflict,
+                      "the provider is registered for roles as " + provider.url() +
+                          ". Use that URL, or first remove the provider's client ids through IAM");
+  *provider.mutable_sign_on() = std::move(settings);
+  PREDA_TRY(const Record* saved, save_entity(transaction, std::move(provider)));
+
+  if (people.count > 0 && inherits && people.provider_id != saved->entity().id()) {
+    PREDA_TRY(const auto left, move_people(transaction, people, saved->entity()));
+    if (!left.empty())
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("the subjects of these users also have users from an earlier "
+                                    "time with {}: {}. Remove one user of each person first",
+                                    url, claim_values_text(left)));
+  }
+  if (previous != nullptr) erase_unused_provider(transaction, previous->entity().id());
+  if (is_same) return PeopleChange{};
+  return inherits ? PeopleChange{.kept = people.count} : PeopleChange{.released = people.count};
+}
+
+Result<PeopleChange> adopt_people(Transaction& transaction, const std::string& former) {
+  const Record* current = find_sign_on(transaction.state());
+  for (const ProviderPeople& people : list_people(transaction.state())) {
+    if (current == nullptr || people.provider == current || people.label() != former) continue;
+    PREDA_TRY(const auto left, move_people(transaction, people, current->entity()));
+    return PeopleChange{people.count - left.size(), left.size()};
+  }
+  return make_error(ErrorCode::NotFound, "no user belongs to a former provider " + former +
+                                             ". `predastore sso show` lists them");
+}
+
+std::string explain_changed_issuer(const AccessState& state, const Entity& provider,
+                                   const std::string& issuer) {
+  const std::string& stored = provider.sign_on().minio_issuer();
+  if (stored.empty() || stored == issuer) return {};
+  const auto people = find_present_people(state);
+  return people ? ask_about_people(*people, issuer) : std::string{};
 }
 
 Result<void> remove_sign_on(Transaction& transaction) {
@@ -351,6 +474,26 @@ bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now
   return user.has_person() && access_end_ms(state, user.person()) <= now_ms;
 }
 
+// A standby lacks its source's list. It changes no grants, and suspends those whom the source does.
+bool rejects_unknown_values(const AccessState& state, const Entity& provider) {
+  if (!claims_policies(provider.sign_on()) ||
+      mapped_groups_of(state, provider).contains(std::string{kOtherClaimValues}))
+    return false;
+  if (provider.is_mirrored()) return state.feature_level() < feature::kSkippedPolicies;
+  return !knows_skipped_policies(state);
+}
+
+std::vector<std::string> find_rejected_values(const AccessState& state, const Entity& provider) {
+  if (!claims_policies(provider.sign_on())) return {};
+  const auto mapped = mapped_groups_of(state, provider);
+  std::vector<std::string> values;
+  for (const std::string& name : skipped_policies(state)) {
+    if (!mapped.contains(name) && find_claimed_policy(state, provider, name) == nullptr)
+      values.push_back(name);
+  }
+  return values;
+}
+
 std::string substitute_name(Entity::Kind kind, const std::string& name) {
   constexpr std::size_t kNameHashBytes = 4;
   const NameRule& rule = entity_name_rule(kind);
@@ -362,10 +505,23 @@ std::string substitute_name(Entity::Kind kind, const std::string& name) {
 
 Result<SignInOutcome> sign_in_person(Transaction& transaction, const PersonClaims& claims) {
   const Record* provider = find_sign_on(transaction.state());
-  if (provider == nullptr || provider->entity().id() != claims.provider_id)
+  if (provider == nullptr || provider->entity().id() != claims.provider_id ||
+      (!is_from_minio(provider->entity().sign_on()) && provider->entity().url() != claims.issuer))
     return denied_sign_in("the identity provider has changed. Sign in again");
+  if (!explain_changed_issuer(transaction.state(), provider->entity(), claims.issuer).empty())
+    return denied_sign_in(
+        "the identity provider has a new issuer. Ask an administrator; `predastore sso show` "
+        "explains what to do");
   if (claims.subject.empty() || !check_text("subject", claims.subject, 255))
     return denied_sign_in("the sub claim must have 1 to 255 bytes and no control characters");
+  const pb::SignOn& settings = provider->entity().sign_on();
+  if (is_from_minio(settings) && settings.minio_issuer() != claims.issuer &&
+      !provider->is_mirrored() &&
+      transaction.state().feature_level() >= feature::kDiscoveredIssuer) {
+    Entity updated = provider->entity();
+    updated.mutable_sign_on()->set_minio_issuer(claims.issuer);
+    PREDA_TRY(provider, save_entity(transaction, std::move(updated)));
+  }
   return PersonSignIn{transaction, provider->entity(), claims}.run();
 }
 

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "access/identity/transaction.h"
+#include "access/rules/people.h"
 
 // Single sign-on. A person is a user of the first account that is bound to a provider's subject.
 namespace predastore::access {
@@ -16,8 +19,25 @@ inline bool is_from_minio(const pb::SignOn& settings) {
   return !settings.minio_config_url().empty();
 }
 
-// Creates the provider if necessary, and ends single sign-on through any other.
-Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::SignOn settings);
+// The people whom a change of the issuer concerns: those of the provider or, while single sign-on
+// is off, those who signed in last.
+std::optional<ProviderPeople> find_present_people(const AccessState& state);
+
+// Numbers of users.
+struct PeopleChange {
+  std::size_t kept = 0;      // bound to the new issuer
+  std::size_t released = 0;  // left with the former one, and suspended
+};
+// Makes `url` the only provider of single sign-on. If people have signed in through another issuer,
+// this fails without the operator's answer in `has_same_people`.
+Result<PeopleChange> set_sign_on(Transaction& transaction, const std::string& url,
+                                 pb::SignOn settings, std::optional<bool> has_same_people = {});
+// Binds the users of a former provider, named by ProviderPeople::label(), to the current one. They
+// stay suspended until they sign in.
+Result<PeopleChange> adopt_people(Transaction& transaction, const std::string& former);
+// Why no person of `provider` can sign in with a token of `issuer`. Empty if they can.
+std::string explain_changed_issuer(const AccessState& state, const Entity& provider,
+                                   const std::string& issuer);
 // Suspends all people. The provider's record stays, because roles may trust it, and so that its
 // people keep their users if it returns.
 Result<void> remove_sign_on(Transaction& transaction);
@@ -30,6 +50,11 @@ std::int64_t access_end_ms(const AccessState& state, const pb::Person& person);
 // False for a user that is not a person.
 bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now_ms);
 
+// With MinIO's variables: whether any claim value without a policy or group rejects a sign-in.
+bool rejects_unknown_values(const AccessState& state, const Entity& provider);
+// Likewise, the values that do so because an import has skipped their policies.
+std::vector<std::string> find_rejected_values(const AccessState& state, const Entity& provider);
+
 // The name that an import gives to an entity that cannot keep its name from MinIO.
 std::string substitute_name(Entity::Kind kind, const std::string& name);
 
@@ -41,6 +66,8 @@ struct PersonClaims {
   std::vector<std::string> values{};  // of the configured claim
   std::int64_t issued_ms = 0;
   bool may_be_replayed = false;  // the token has no nonce of this cluster
+  std::string issuer{};
+  std::string objection{};  // unless empty, why the claim's values were discarded
 };
 
 struct SignInOutcome {

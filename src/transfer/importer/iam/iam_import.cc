@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,7 @@
 #include "access/rules/keys.h"
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
+#include "access/rules/skipped_policies.h"
 #include "access/rules/validation.h"
 #include "copy/policy/administration.h"
 #include "importer/control/import_start.h"
@@ -503,6 +505,16 @@ Result<void> create_planned_records(access::Transaction& transaction, PlannedRec
   return {};
 }
 
+Result<void> store_skipped_policies(const IamReport* report, access::Transaction& transaction) {
+  std::vector<std::string> names;
+  for (const IamItem& item : report->items) {
+    if (item.kind == "policy" &&
+        (item.outcome == IamOutcome::skipped || item.outcome == IamOutcome::conflict))
+      names.push_back(item.name);
+  }
+  return access::record_skipped_policies(transaction, names);
+}
+
 // A record follows all that it refers to, so after a failure between two batches no key exists
 // without all of its user's policies.
 Task<Result<IamReport>> import_iam_files(Environment env, access::AccessCache* identities,
@@ -520,6 +532,9 @@ Task<Result<IamReport>> import_iam_files(Environment env, access::AccessCache* i
   PREDA_CO_TRY(IamPlan plan, co_await run_blocking(env.blocking, prepare));
   if (options.is_dry_run) co_return std::move(plan.report);
 
+  access::Edit list_skipped = std::bind_front(store_skipped_policies, &plan.report);
+  PREDA_CO_CHECK(
+      co_await identities->change(std::move(list_skipped), env.clock.now() + kIamStepTimeout));
   for (PlannedRecords rest = plan.records; !rest.empty();) {
     const PlannedRecords batch = rest.first(iam_batch_size(rest));
     access::Edit edit = [batch](access::Transaction& transaction) {

@@ -11,6 +11,7 @@
 #include "access/rules/policies.h"
 #include "access/rules/revoked_secrets.h"
 #include "access/rules/sign_on.h"
+#include "access/rules/skipped_policies.h"
 #include "copy/policy/stored_translation.h"
 #include "digest/hash.h"
 
@@ -18,7 +19,7 @@ namespace predastore::importer {
 namespace {
 
 std::string_view minio_name_of(const access::Entity& entity) {
-  const access::pb::NamedText* tag = access::find_named(entity.tags(), kMinioNameTag);
+  const access::pb::NamedText* tag = access::find_named(entity.tags(), access::kMinioNameTag);
   return tag == nullptr ? std::string_view{} : tag->text();
 }
 
@@ -99,7 +100,7 @@ bool IamRecords::skip_unless_restored(IamItem& item) const {
 
 access::Entity IamRecords::new_entity(const IamNames& names, IamItem& item) const {
   access::Entity entity = access::new_entity(names.kind(), account_, names.local_name(item.name));
-  access::set_named(*entity.mutable_tags(), std::string{kMinioNameTag}, item.name);
+  access::set_named(*entity.mutable_tags(), std::string{access::kMinioNameTag}, item.name);
   if (entity.name() != item.name) item.local_name = entity.name();
   return entity;
 }

@@ -12,10 +12,6 @@
 
 namespace predastore::importer {
 
-// Every imported entity has this tag, with its name in MinIO. It distinguishes the entity from a
-// local one of the same name.
-inline constexpr std::string_view kMinioNameTag = "minio-name";
-
 // The inline policy of a disabled group.
 inline constexpr const char* kDisabledGroupPolicyName = "disabled-in-minio";
 inline constexpr const char* kDenyEverythingPolicy =

@@ -24,14 +24,12 @@ Task<Result<void>> send_report(Clock& clock, meta::MetaService& meta, Origin& or
       clock.now() + (condition == Condition::ended ? kEndReportTimeout : kReportTimeout);
   PREDA_CO_TRY(const auto cluster, co_await meta.cluster_state(deadline));
   PREDA_CO_TRY(const auto notes, co_await fetch_mirror_notes(&meta, deadline, "access/identities"));
-  const bool has_revoked_keys =
-      std::ranges::count(notes, std::string{kRevokedHereNote}, &MirrorNote::detail) > 0;
   const Report report{to_hex(cluster.cluster_id.bytes),
                       snapshot.spec->started_ms,
                       condition,
                       snapshot.complete_until_ms(),
                       snapshot.spec->is_paused_by_rollback(),
-                      has_revoked_keys};
+                      has_revocation_note(notes)};
   const Clock::TimerId timer = clock.call_at(deadline, [&origin] { origin.stop(); });
   const Result<void> sent = co_await origin.send_report(encode_json(report));
   clock.cancel(timer);

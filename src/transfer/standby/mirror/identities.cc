@@ -376,7 +376,7 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
   const auto restrict_records = [&] {
     disable_revoked_keys(latest, records, notes);
     disable_keys(disabled, records, notes,
-                 "stays disabled, as before the rewind. To use it, run `predastore key enable`");
+                 {"stays disabled, as before the rewind. To use it, run `predastore key enable`"});
     note_restored_identities(latest, records, notes);
     return std::move(notes);
   };

@@ -6,6 +6,7 @@
 
 #include "access/bucket/standby_access.h"
 #include "access/identity/record.h"
+#include "access/rules/lists.h"
 #include "access/rules/revoked_secrets.h"
 #include "access/rules/validation.h"
 #include "base/utf8.h"
@@ -20,10 +21,6 @@ namespace access_records = meta::access_records;
 
 constexpr std::size_t kMirroredRecordMaxBytes = std::size_t{4} << 20;
 constexpr std::size_t kMirroredTextMaxBytes = 1024;
-constexpr const char* kDisabledAccountNote =
-    "stays disabled. To use it, run `predastore account enable` here, after a pause or promotion";
-constexpr const char* kDisabledUserNote =
-    "stays disabled. To use it, run `predastore user enable` here, after a pause or promotion";
 
 // A record refers only to records of a lower rank.
 int rank_of(const AccessRecord& record) {
@@ -92,7 +89,7 @@ bool is_well_formed(AccessRecord record) {
   const meta::pb::SignOn& sign_on = entity.sign_on();
   for (const std::string& text :
        {entity.sso_group(), entity.person().subject(), sign_on.client_id(), sign_on.display_name(),
-        sign_on.scopes(), sign_on.claim()}) {
+        sign_on.scopes(), sign_on.claim(), sign_on.minio_issuer()}) {
     if (!is_utf8(text)) return false;
   }
   return Entity::Kind_IsValid(entity.kind()) && is_name(entity.id()) && is_name(entity.name()) &&
@@ -280,7 +277,10 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
   };
   const std::string options_name{access_records::kOptions};
   AccessRecord options = local.find(options_name)->stored;
-  options.mutable_options()->MergeFrom(source_record(source, options_name).options());
+  const AccessRecord theirs = source_record(source, options_name);
+  // The list describes the source's policies, and the one from here may be an earlier copy of it.
+  if (theirs.has_options()) options.mutable_options()->clear_skipped_policies();
+  options.mutable_options()->MergeFrom(theirs.options());
   options.mutable_options()->set_first_account(local.first_account().id);
   options.DiscardUnknownFields();
   write(options);
@@ -335,6 +335,39 @@ void note_shared_key(const access::AccessState& local, const NamedValues& source
     notes.push_back({"", own->name, kNotFollowedNote});
 }
 
+// The result keeps the time of the local sign-in, so that the next call finds the difference again.
+std::vector<std::string> keep_grants_lost(const access::AccessState& local, NamedValues& source) {
+  std::vector<std::string> names;
+  const std::string users = access_records::entity_name(Entity::USER, local.first_account().id, "");
+  for (auto& [name, value] : source) {
+    if (!name.starts_with(users)) continue;
+    AccessRecord record = source_record(source, name);
+    const Entity theirs = record.entity();
+    const access::Record* own = local.find_by_id(theirs.id());
+    if (own == nullptr || !own->is_mirrored() || theirs.person().epoch() == 0) continue;
+    const meta::pb::Person& later = own->entity().person();
+    if (later.token_issued_ms() <= theirs.person().token_issued_ms()) continue;
+    Entity& user = *record.mutable_entity();
+    for (const std::string& id : theirs.groups()) {
+      const access::Record* group = local.find_by_id(id);
+      if (group != nullptr && !group->entity().sso_group().empty() &&
+          !access::contains(own->entity().groups(), id))
+        access::erase_value(*user.mutable_groups(), id);
+    }
+    for (const std::string& id : theirs.person().policies()) {
+      if (access::contains(own->entity().attached_policies(), id)) continue;
+      access::erase_value(*user.mutable_attached_policies(), id);
+      access::erase_value(*user.mutable_person()->mutable_policies(), id);
+    }
+    if (later.epoch() == 0) user.mutable_person()->set_epoch(0);
+    if (user.SerializeAsString() == theirs.SerializeAsString()) continue;
+    user.mutable_person()->set_token_issued_ms(later.token_issued_ms());
+    value = record.SerializeAsString();
+    if (!theirs.is_disabled()) names.push_back(name);
+  }
+  return names;
+}
+
 NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
                                NamedValues known) {
   for (const access::Record* record : local.list("")) {
@@ -378,7 +411,7 @@ NamedValues find_revoked_keys(const access::AccessState& local, const NamedValue
 }
 
 void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes,
-                  const char* note) {
+                  const DisabledNotes& texts) {
   for (const auto& [name, unused] : names) {
     AccessRecord record = source_record(source, name);
     if (!is_enabled_identity(record)) continue;
@@ -386,8 +419,8 @@ void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& no
     if (record.has_entity()) record.mutable_entity()->set_is_disabled(true);
     if (record.has_key()) record.mutable_key()->set_is_enabled(false);
     source[name] = record.SerializeAsString();
-    const char* owner_note = record.has_entity() ? kDisabledUserNote : kDisabledAccountNote;
-    notes.push_back({"", name, record.has_key() ? note : owner_note});
+    const char* owner_note = record.has_entity() ? texts.user : texts.account;
+    notes.push_back({"", name, record.has_key() ? texts.key : owner_note});
   }
 }
 
@@ -405,7 +438,7 @@ void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, Mirro
     if (!user_ids.empty() && user_ids.contains(source_record(rewound, name).entity().id()))
       owners.emplace(name, "1");
   }
-  disable_keys(owners, rewound, notes, kDisabledAccountNote);
+  disable_keys(owners, rewound, notes, {});
   for (auto& [name, value] : rewound) {
     AccessRecord record = source_record(rewound, name);
     if (!record.key().is_enabled()) continue;

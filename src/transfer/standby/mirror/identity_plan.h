@@ -35,6 +35,10 @@ IdentityPlan plan_demotion(const access::AccessState& local, const std::string& 
 void note_shared_key(const access::AccessState& local, const NamedValues& source,
                      const std::string& id, MirrorNotes& notes);
 
+// For a source that lacks sign-ins that are known here. Removes from its people what those sign-ins
+// have taken, until the source has a later one. Returns the users that still have it there.
+std::vector<std::string> keep_grants_lost(const access::AccessState& local, NamedValues& source);
+
 // The next four functions treat a disabled account like a disabled key.
 
 // Updates `known`, the names of the mirrored keys that the operator has disabled. `installed` is
@@ -45,9 +49,16 @@ NamedValues find_disabled_keys(const access::AccessState& local, const NamedValu
 // rotated or shorter-lived here, unless the difference is known to come from the successor.
 NamedValues find_revoked_keys(const access::AccessState& local, const NamedValues& source,
                               const Succession& succession, const Demotion& demotion);
-// Adds `note` for each key that was enabled in `source`.
+struct DisabledNotes {
+  const char* key = "";
+  const char* user =
+      "stays disabled. To use it, run `predastore user enable` here, after a pause or promotion";
+  const char* account =
+      "stays disabled. To use it, run `predastore account enable` here, after a pause or promotion";
+};
+// Adds a note for each key that was enabled in `source`.
 void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes,
-                  const char* note);
+                  const DisabledNotes& texts);
 // `rewound` is an earlier state than `latest`. Disables its keys that the source has revoked since,
 // with a note for each. Keeps the later records of revoked secrets.
 void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes);

@@ -21,6 +21,17 @@ constexpr const char* kMissingKeyNote =
     "stays disabled, because this cluster lacked it. If it was removed here, revoke it at the "
     "other "
     "site too. If a restore lost it, run `predastore key enable` here, after a pause or promotion";
+// These texts are stored, and has_revocation_note() recognizes them.
+constexpr DisabledNotes kRevokedHereNotes{
+    "is revoked here, but was valid at the other site. Run `predastore key disable` there. To use "
+    "it instead, run `predastore key enable` here, after a pause or promotion",
+    "is disabled here, but was enabled at the other site. Run `predastore user disable` there. To "
+    "use it instead, run `predastore user enable` here, after a pause or promotion",
+    "is disabled here, but was enabled at the other site. Run `predastore account disable` there. "
+    "To use it instead, run `predastore account enable` here, after a pause or promotion"};
+constexpr const char* kLostGrantsNote =
+    "has lost groups or policies in a sign-in that the other site lacks, and still has them there. "
+    "Have the person sign in there, or run `predastore user disable` there";
 constexpr std::size_t kSuccessionMaxBytes = std::size_t{56} << 10;  // a document has 64 KiB
 
 // The copy has the lost history, so it relates to the source as after an unplanned promotion. Also
@@ -52,7 +63,21 @@ NamedValues mark_missing_keys(const access::AccessState& local, const NamedValue
   return missing;
 }
 
+// Must precede disable_keys(), which hides whether the source has disabled the user.
+void keep_people_restricted(const access::AccessState& local, NamedValues& source,
+                            MirrorNotes& notes) {
+  for (std::string& name : keep_grants_lost(local, source))
+    notes.push_back({"", std::move(name), kLostGrantsNote});
+}
+
 }  // namespace
+
+bool has_revocation_note(const MirrorNotes& notes) {
+  return std::ranges::any_of(notes, [](const MirrorNote& note) {
+    return note.detail == kRevokedHereNotes.key || note.detail == kRevokedHereNotes.user ||
+           note.detail == kRevokedHereNotes.account || note.detail == kLostGrantsNote;
+  });
+}
 
 bool is_missing_key(const access::AccessState& local, const std::string& record_name) {
   return local.find(record_name) == nullptr &&
@@ -68,8 +93,11 @@ Task<Result<void>> note_lost_revocations(MirrorContext context, Origin* origin,
                co_await fetch_mirror_notes(&context.meta, context.deadline(), "access/identities"));
   const auto compare = [&] {
     const NamedValues found = find_lost_revocations(*local, source.records, complete_until_ms);
-    std::erase_if(notes, [&found](const MirrorNote& note) { return found.contains(note.subject); });
-    disable_keys(found, source.records, notes, kRevokedHereNote);
+    std::erase_if(notes, [&found](const MirrorNote& note) {
+      return found.contains(note.subject) || note.detail == kLostGrantsNote;
+    });
+    keep_people_restricted(*local, source.records, notes);
+    disable_keys(found, source.records, notes, kRevokedHereNotes);
     return std::move(notes);
   };
   MirrorNotes all_notes = co_await run_blocking(context.env.blocking, compare);
@@ -135,9 +163,10 @@ Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin
       found = find_revoked_keys(*local, *source, Succession{}, Demotion{});
     if (rejoin != nullptr) found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
     if (!is_first) std::erase_if(found, is_settled);
+    if (is_latest && compares_copies) keep_people_restricted(*local, *source, *notes);
     if (!rollback_ms)
-      disable_keys(mark_missing_keys(*local, known, found), *source, *notes, kMissingKeyNote);
-    disable_keys(found, *source, *notes, kRevokedHereNote);
+      disable_keys(mark_missing_keys(*local, known, found), *source, *notes, {kMissingKeyNote});
+    disable_keys(found, *source, *notes, kRevokedHereNotes);
     return found;
   };
   NamedValues revoked = co_await run_blocking(context.env.blocking, disable);

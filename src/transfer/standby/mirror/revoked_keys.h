@@ -9,14 +9,15 @@
 // docs/internals/switchover.md.
 namespace predastore::standby {
 
-inline constexpr const char* kRevokedHereNote =
-    "is revoked here, but was valid at the other site. Run `predastore key disable` there. To use "
-    "it instead, run `predastore key enable` here, after a pause or promotion";
+// Whether a note reports a key, user or account that has access at the source, but has lost it
+// here.
+bool has_revocation_note(const MirrorNotes& notes);
 
 // Whether the key has left no trace here. It was either removed, or lost in a restore.
 bool is_missing_key(const access::AccessState& local, const std::string& record_name);
 
-// Adds a note for each key that a rollback has made valid at the source. Changes no identity.
+// Adds a note for each identity that has regained access at the source through a rollback. Changes
+// no identity.
 Task<Result<void>> note_lost_revocations(MirrorContext context, Origin* origin,
                                          std::int64_t complete_until_ms);
 
@@ -26,7 +27,8 @@ Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_m
 
 // Disables those keys in `source`, with a note for each. The first call stores their names, before
 // the local records are replaced. If `source` is the latest state, a key that both sites agree on
-// is followed normally from then on. `rejoin` is null unless this cluster is on its way back.
+// is followed normally from then on, and people do not regain what a later sign-in has taken.
+// `rejoin` is null unless this cluster is on its way back.
 Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin, bool is_latest,
                                      NamedValues* source, MirrorNotes* notes);
 
