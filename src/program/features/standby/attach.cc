@@ -17,8 +17,7 @@ namespace predastore::features {
 namespace {
 
 constexpr cluster::Advice kRevokedKeysAdvice{
-    "standby_revoked_keys",
-    "List the keys at the standby, and run `predastore key disable` for each at the source.",
+    "standby_revoked_keys", "List them at the standby, and disable each at the source.",
     "standby problems"};
 
 Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
@@ -30,10 +29,9 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
   FeatureHealth health = notes ? judge_standby(snapshot, *notes) : judge_standby(snapshot);
   if (!notes)
     health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
-  else if (std::ranges::count(*notes, std::string{standby::kRevokedHereNote},
-                              &standby::MirrorNote::detail) > 0)
+  else if (standby::has_revocation_note(*notes))
     health.add_warning(kRevokedKeysAdvice,
-                       "keys that are revoked here were found valid at the source");
+                       "keys or users that are revoked here were found valid at the source");
   if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
@@ -46,7 +44,7 @@ Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant dead
   for (const auto& [id, contact] : contacts) {
     if (contact.has_revoked_keys && contact.condition != standby::Condition::ended)
       health.add_warning(kRevokedKeysAdvice,
-                         "standby " + id + " has found revoked keys that are valid here",
+                         "standby " + id + " has found revoked keys or users that are valid here",
                          {.resource = id});
   }
   co_return health;
