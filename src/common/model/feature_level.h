@@ -100,6 +100,8 @@ inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kLostPartCheck = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kSkippedPolicies = FeatureLevel::twenty_fourth;
 inline constexpr FeatureLevel kDiscoveredIssuer = FeatureLevel::twenty_fourth;
+// An older node ignores RecoveryRecord::local_file, and would encrypt its drives.
+inline constexpr FeatureLevel kLocalSecret = FeatureLevel::twenty_fourth;
 }  // namespace feature
 
 }  // namespace predastore

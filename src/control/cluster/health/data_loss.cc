@@ -28,8 +28,7 @@ constexpr auto kLossAdvice = std::to_array<StepAdvice>({
     {"Mount or reconnect the failed drives, and keep the affected objects.", "status"},
     {"If an earlier drive still exists, mount it at another path of its node, and run `predastore "
      "drive add PATH` there. If those disks are destroyed, the objects that `predastore heal lost` "
-     "marks as "
-     "lost have no copy: upload them again, or run `predastore heal acknowledge`.",
+     "marks as lost have no copy: upload them again, or run `predastore heal acknowledge`.",
      "heal lost"},
     {"Keep the affected objects until repair has read them again, and keep any replaced drives. "
      "Repair is paused, so run `predastore heal resume`.",
@@ -38,10 +37,10 @@ constexpr auto kLossAdvice = std::to_array<StepAdvice>({
      "drive may still have their shards.",
      "heal status"},
     {"No drive of the cluster has the missing shards. If a removed disk still exists, mount it and "
-     "run `predastore drive add PATH`. Otherwise the listed objects are lost: upload them again, "
-     "or delete them. To delete a version, specify its id, because a delete marker does not remove "
-     "it. If it cannot be deleted, run "
-     "`predastore heal acknowledge`.",
+     "run `predastore drive add PATH`. If machines were restored from snapshots, follow \"Restore "
+     "all machines\" in the recovery guide. Otherwise the listed objects are lost: upload them "
+     "again, or delete them. To delete a version, specify its id, because a delete marker does not "
+     "remove it. If it cannot be deleted, run `predastore heal acknowledge`.",
      "heal lost"},
 });
 
@@ -87,7 +86,7 @@ bool may_be_on_offline_drive(const ClusterReport& report, const ChunkLayout& lay
 // Of the chunks that repair has not found unrepairable; empty if all can be read. `surveyed`: how
 // many the leader counts, which includes the part of the queue that the report omits.
 std::string describe_unreadable(const ClusterReport& report, const LossEvidence& evidence,
-                                std::uint64_t surveyed) {
+                                std::uint64_t surveyed, std::uint64_t lost) {
   std::uint64_t reported = 0;
   std::uint64_t offline = 0;
   for (const meta::RepairItem& item : report.waiting) {
@@ -101,11 +100,10 @@ std::string describe_unreadable(const ClusterReport& report, const LossEvidence&
   if (offline > 0)
     return count_text(offline, "chunk has", "chunks have") +
            " too few intact shards while drives are offline";
-  // The leader does not update its figure while repair is paused. Otherwise repair reads the
-  // reported chunks within seconds.
-  if (evidence.is_repair_paused && reported > 0)
-    return count_text(reported, "chunk", "chunks") +
-           " may have too few intact shards, and repair is paused";
+  if (reported > lost)
+    return count_text(reported - lost, "chunk", "chunks") + " may have too few intact shards" +
+           (evidence.is_repair_paused ? ", and repair is paused" : "");
+  // The leader does not update its figure while repair is paused.
   if (!evidence.is_repair_paused && evidence.is_node_down && surveyed > 0)
     return count_text(surveyed, "chunk has", "chunks have") +
            " too few intact shards on the running nodes";
@@ -163,7 +161,7 @@ void check_repair_queue(const ClusterReport& report, Health& health) {
                                                      find_new_losses(report, progress).size());
   const std::uint64_t surveyed = unacknowledged(progress.chunks_by_redundancy.front());
   const std::string unreadable =
-      describe_unreadable(report, evidence, surveyed - std::min(surveyed, lost));
+      describe_unreadable(report, evidence, surveyed - std::min(surveyed, lost), lost);
   if (!unreadable.empty()) health.add_error(advice_for(next_step(evidence), false), unreadable);
   if (lost > 0) {
     std::string text = count_text(lost, "chunk is", "chunks are") +

@@ -32,7 +32,8 @@ TEST(OfflineDrives, their_chunks_are_unavailable_in_every_part_of_the_queue) {
   report.waiting = {item};
   report.waiting[0].damaged.push_back(ShardRole{1});
   report.waiting[0].layout.pool = Pool::parse("hdd").value();
-  EXPECT_TRUE(judge(report).is_readable) << "the offline drives are in another pool";
+  EXPECT_EQ(problem_with(judge(report), "data_unavailable").text, "1 chunk may have too few intact shards")
+      << "the offline drives are in another pool";
 }
 
 TEST(PausedRepair, data_with_too_many_reported_shards_is_not_called_readable) {
@@ -48,6 +49,8 @@ TEST(PausedRepair, data_with_too_many_reported_shards_is_not_called_readable) {
   EXPECT_FALSE(judge(report).is_readable);
   EXPECT_THAT(judge(report).reasons(),
               ::testing::Contains(::testing::HasSubstr("repair is paused")));
+  report.state->is_heal_paused = false;
+  EXPECT_FALSE(judge(report).is_readable) << "repair has not read the chunk yet";
 }
 
 TEST(LossSteps, only_complete_evidence_advises_a_deletion) {

@@ -162,11 +162,11 @@ void check_copies(const ClusterReport& report, const NodeReport& node, Health& h
   const SelfReport& own = *node.own;
   if (own.copies_problem && !node.is_self)
     health.add_error(kFewCopies, "node " + node.name + ": " + *own.copies_problem, {node.name});
-  if (const auto& place = own.metadata_return_place)
+  if (own.metadata_return_place)
     health.add_warning(kMetadataDisplaced,
                        fmt::format("the metadata of node {} has failed over to another pool. It "
-                                   "returns to {} at the next start",
-                                   node.name, *place),
+                                   "returns at the next start",
+                                   node.name),
                        {node.name});
   if (const auto& copy = own.slow_copy)
     health.add_warning(

@@ -21,8 +21,6 @@ constexpr meta::Setting<std::string> kUnprovenSecret{"kms/unproven_secret"};
 constexpr meta::Setting<std::string> kDeclinedSecret{"kms/declined_secret/"};
 // In settings::kRecoveryNode, instead of a public key.
 constexpr const char* kKeepsShares = "shares";
-// An older node ignores RecoveryRecord::local_file, and would encrypt its drives.
-constexpr FeatureLevel kLocalSecretLevel = FeatureLevel::twenty_fourth;
 constexpr std::size_t kLocalFileMaxBytes = 4096;
 
 constexpr cluster::Advice kUnprovenSecretAdvice{
@@ -282,7 +280,7 @@ Task<Result<bool>> is_declined(const SecretCall& call, const kms::SecretConfirma
   if (!wanted->local_file || wanted->public_key == kit->record.public_key) co_return false;
   if (kit->is_secret_saved()) co_return true;
   PREDA_CO_TRY(const bool is_reached,
-               co_await call.meta.has_reached(kLocalSecretLevel, call.deadline()));
+               co_await call.meta.has_reached(feature::kLocalSecret, call.deadline()));
   co_return !is_reached;
 }
 
