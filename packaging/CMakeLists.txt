@@ -1,6 +1,6 @@
 # Where `cmake --install` puts the program and what belongs to it. Also a project of its own, which needs no compiler and takes a
 # program that is built already: scripts/package uses it so.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   project(predastore LANGUAGES NONE)
   set(CMAKE_INSTALL_LIBDIR lib)  # otherwise GNUInstallDirs asks the compiler

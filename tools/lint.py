@@ -29,7 +29,8 @@ from unity_groups import Unit, project_headers, units_of
 TIDY = "clang-tidy-22"
 # Warnings about other compilers, other standards or style, and those that combining files causes.
 DISABLED_WARNINGS = """
-    c++98-compat c++98-compat-pedantic c++20-compat pre-c++20-compat-pedantic padded
+    c++98-compat c++98-compat-pedantic c++20-compat pre-c++20-compat-pedantic
+    pre-c++23-compat-pedantic padded
     exit-time-destructors global-constructors weak-vtables switch-default switch-enum
     covered-switch-default ctad-maybe-unsupported unsafe-buffer-usage
     unsafe-buffer-usage-in-container missing-prototypes shadow-uncaptured-local

@@ -3,7 +3,7 @@
 
 #include <string>
 
-// In C++20, libstdc++ instantiates the members of std::string in every unit. string.cc does it once.
+// Since C++20, libstdc++ instantiates the members of std::string in every unit. string.cc does it once.
 extern template class std::basic_string<char>;
 
 #include <fmt/format.h>

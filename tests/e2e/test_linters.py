@@ -26,7 +26,7 @@ class LinterTest(unittest.TestCase):
         for path in self.root.glob("tools/*_exempt.txt"):
             path.write_text("")
         self.write(".gitignore", "/build\n/tools\n")
-        command = (f"c++ -std=c++20 -I{self.root}/src/common -include /pch.dir/a"
+        command = (f"c++ -std=c++23 -I{self.root}/src/common -include /pch.dir/a"
                    " -o /predastore_base.dir/a")
         entries = [{"command": "c++ -o /pch.dir/a"}, {"command": command}]
         self.write("build/release/compile_commands.json", json.dumps(entries))

@@ -59,8 +59,8 @@ struct Nothing {};
 
 }  // namespace result_detail
 
-// A value or an Error; member names are those of std::expected, which gcc 12 lacks in C++20.
-// It is a plain union, because std::variant instantiates dozens of functions for each T.
+// A value or an Error; member names are those of std::expected. It is a plain union, because the
+// library's types instantiate dozens of functions for each T.
 template <class T, class E = Error>
 class [[nodiscard]] Result {
  public:

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <utility>
 
 #include "base/count_text.h"
 #include "cluster/health/acknowledged_loss.h"
@@ -143,7 +144,7 @@ LossStep next_step(const LossEvidence& evidence) {
 }
 
 const Advice& advice_for(LossStep step, bool is_examined) {
-  const StepAdvice& advice = kLossAdvice.at(static_cast<std::size_t>(step));
+  const StepAdvice& advice = kLossAdvice.at(std::to_underlying(step));
   return is_examined ? advice.damaged : advice.unavailable;
 }
 
