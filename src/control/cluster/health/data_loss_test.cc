@@ -32,8 +32,26 @@ TEST(OfflineDrives, their_chunks_are_unavailable_in_every_part_of_the_queue) {
   report.waiting = {item};
   report.waiting[0].damaged.push_back(ShardRole{1});
   report.waiting[0].layout.pool = Pool::parse("hdd").value();
-  EXPECT_EQ(problem_with(judge(report), "data_unavailable").text, "1 chunk may have too few intact shards")
+  EXPECT_EQ(problem_with(judge(report), "data_unavailable").text,
+            "1 chunk may have too few intact shards")
       << "the offline drives are in another pool";
+}
+
+TEST(OfflineDrives, the_advice_for_a_needed_data_disk_includes_a_metadata_backup) {
+  ClusterReport report = three_nodes();
+  meta::RepairItem item;
+  for (const NodeReport& node : report.nodes)
+    item.layout.places.push_back({node.id, WriteId{1}, false, true});
+  item.damaged = {ShardRole{0}, ShardRole{1}};
+  report.waiting = {item};
+  report.state->repair_pending = 1;
+  report.nodes[0].drives.resize(2);
+  report.nodes[0].drives[1].state = shard::DriveState::failed;
+  report.nodes[0].drives[1].has_data_directory = true;
+  const Verdict verdict = judge(report);
+  ASSERT_FALSE(verdict.is_readable);
+  EXPECT_THAT(problem_with(verdict, "drive_failed").advice->next_step,
+              ::testing::ContainsRegex("Only if the disk is destroyed.*meta backup FILE"));
 }
 
 TEST(PausedRepair, data_with_too_many_reported_shards_is_not_called_readable) {

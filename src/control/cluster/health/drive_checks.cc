@@ -46,6 +46,12 @@ constexpr FailureAdvice kRestartWithDrive{
     "Mount or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run "
     "`systemctl stop predastore` on the machine of {0}, mount an empty disk at the same path, and "
     "run `systemctl start predastore`."};
+// While the node still serves its metadata, a backup can save it.
+constexpr FailureAdvice kKeepDataDisk{
+    "Mount or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run "
+    "`systemctl stop predastore` on the machine of {0}, mount an empty disk at the same path, and "
+    "run `systemctl start predastore`. If no other voter or drive has the metadata, first run "
+    "`predastore meta backup FILE`."};
 constexpr Advice kDriveRebuilding{"drive_rebuilding",
                                   "Wait for the rebuild before you stop a node or remove a drive.",
                                   "drive ls --node {0}"};
@@ -84,8 +90,8 @@ std::string drive_label(const NodeReport& node, const shard::DriveInfo& drive) {
 const Advice& advice_on_failure(const ClusterReport& report, const shard::DriveInfo& drive,
                                 bool is_readable) {
   const FailureAdvice* advice = drive.has_data_directory ? &kReplaceDataDisk : &kReplaceDrive;
-  if (!is_readable)
-    advice = report.state && !drive.has_data_directory ? &kKeepDrive : &kRestartWithDrive;
+  if (!is_readable) advice = drive.has_data_directory ? &kKeepDataDisk : &kKeepDrive;
+  if (!report.state) advice = &kRestartWithDrive;
   return shard::is_accounted_for(drive) ? advice->lost : advice->failed;
 }
 
