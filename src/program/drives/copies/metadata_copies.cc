@@ -110,6 +110,8 @@ Task<void> detect_new_data_disk(const node::Config* config, raft::CopySearch* se
     else if (other != 0)
       search->is_home_replaced = true;
   }
+  // Without another disk, these are the only passive copies, and must stay in sync.
+  if (!search->is_home_replaced) search->places_on_home_disk.clear();
 }
 
 Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
