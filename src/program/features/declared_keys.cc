@@ -109,14 +109,19 @@ void add_file_differences(const node::ApplyFile& file, const std::string& node_n
   const std::vector<std::string>& texts = file.differences;
   if (texts.empty()) return;
   if (!file.is_latest) {
-    health.add_warning(kOtherFileAdvice, "node " + node_name + " has another apply file than the one that was applied last", {node_name});
+    health.add_warning(
+        kOtherFileAdvice,
+        "node " + node_name + " has another apply file than the one that was applied last",
+        {node_name});
     return;
   }
   for (std::size_t i = 0; i < std::min(texts.size(), kFileDifferencesMax); ++i)
     health.add_warning(kChangedByHandAdvice, texts[i], {node_name});
   if (texts.size() > kFileDifferencesMax)
-    health.add_warning(kChangedByHandAdvice, fmt::format("{} more resources differ from the apply file of node {}",
-                            texts.size() - kFileDifferencesMax, node_name), {node_name});
+    health.add_warning(kChangedByHandAdvice,
+                       fmt::format("{} more resources differ from the apply file of node {}",
+                                   texts.size() - kFileDifferencesMax, node_name),
+                       {node_name});
 }
 
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {

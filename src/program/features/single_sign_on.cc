@@ -181,8 +181,8 @@ class SignOnWatch final : public PeriodicTask {
       warn(kProviderAdvice, " cannot use the identity provider: " + text);
     if (provider != nullptr && may_have_rejected_for_values(*snapshot->state, provider->entity()))
       health.add_warning(kClaimValuesAdvice,
-                                 "people are suspended after a rejected sign-in, and any claim "
-                                 "value that names no policy or group rejects one");
+                         "people are suspended after a rejected sign-in, and any claim "
+                         "value that names no policy or group rejects one");
     if (!undeclared_.empty())
       warn(kSignOnVariablesAdvice,
            " has not stored its settings for single sign-on: " + undeclared_);

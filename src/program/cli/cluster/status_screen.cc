@@ -149,7 +149,8 @@ std::string status_screen(const std::string& summary, const api::Status& status,
   std::size_t rows = 1;  // for the note about omitted lines
   for (const Block& block : blocks) rows += count_rows(block.text);
   std::uint64_t omitted = 0;
-  for (Rank rank{}; !shows_all && rank < Rank::essential; rank = static_cast<Rank>(std::to_underlying(rank) + 1)) {
+  for (Rank rank{}; !shows_all && rank < Rank::essential;
+       rank = static_cast<Rank>(std::to_underlying(rank) + 1)) {
     bool is_within_problem = false;  // whose step and code are omitted already
     for (auto block = blocks.rbegin(); block != blocks.rend(); ++block) {
       if (block->rank != rank) continue;

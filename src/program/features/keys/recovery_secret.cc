@@ -191,7 +191,8 @@ void warn_of_nodes(const SecretParts& parts, const kms::RecoveryRecord& record,
     health.add_warning(kSecretLacksCaAdvice, "the recovery secret does not restore the CA");
   for (const std::string& name : state.nodes_with_shares.value_or(std::vector<std::string>{})) {
     std::erase(state.pending_nodes, name);
-    health.add_warning(kKeepsSharesAdvice,
+    health.add_warning(
+        kKeepsSharesAdvice,
         fmt::format("the drives of {} keep their key shares, because the recovery secret would "
                     "decrypt the key files on the disk of its configuration",
                     name));
@@ -201,10 +202,12 @@ void warn_of_nodes(const SecretParts& parts, const kms::RecoveryRecord& record,
                        fmt::format("the drives of {} do not use the recovery secret yet",
                                    fmt::join(state.pending_nodes, ", ")));
   if (record.has_replaced(config.startup.recovery_public_key))
-    health.add_warning(kReplacedPeerSecretAdvice,
+    health.add_warning(
+        kReplacedPeerSecretAdvice,
         fmt::format("node {} runs with a replaced cluster secret", config.node_name));
   if (record.has_replaced(locking_key(parts)))
-    health.add_warning(kReplacedVariableAdvice,
+    health.add_warning(
+        kReplacedVariableAdvice,
         fmt::format("node {} runs with a replaced recovery secret, which still opens its drives",
                     config.node_name));
 }
@@ -218,28 +221,33 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
                co_await kDeclinedSecret.get(parts->host.meta, deadline, declined_id(kit)));
   if (!kit.is_secret_saved()) {
     if (const auto file = kit.exists() ? kit.record.local_file : declined) {
-      health.add_warning(kLocalSecretAdvice,
+      health.add_warning(
+          kLocalSecretAdvice,
           fmt::format("the only known copy of the recovery secret is {}, on a node's own disk. "
                       "The drives therefore keep their copy of the keys, and stolen drives can "
                       "reveal them{}",
                       *file, kit.exists() ? "" : ". Backups lack the keys"));
     } else if (parts->host.options.config.startup.recovery_public_key.empty()) {
-      health.add_warning(kCreateSecretAdvice,
+      health.add_warning(
+          kCreateSecretAdvice,
           "no recovery secret is saved: backups lack the keys, and stolen drives can reveal them");
     } else if (keeper.is_new_cluster() == false) {
-      health.add_warning(kConfirmPeerSecretAdvice,
+      health.add_warning(
+          kConfirmPeerSecretAdvice,
           "the cluster secret is not confirmed as the recovery secret, so backups lack the keys");
     }
     co_return health;
   }
   if (declined)
-    health.add_warning(kDeclinedSecretAdvice,
+    health.add_warning(
+        kDeclinedSecretAdvice,
         fmt::format("the recovery secret was NOT replaced, because the only known copy of the new "
                     "secret is {}, on a node's own disk",
                     *declined));
   PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(parts->host.meta, deadline));
   if (unproven == kit.record.public_key)
-    health.add_warning(kUnprovenSecretAdvice,
+    health.add_warning(
+        kUnprovenSecretAdvice,
         "the recovery secret may be lost, because a key that it restores was declared lost. The "
         "drives and new backups still need that secret");
   PREDA_CO_TRY(auto state, co_await describe_secret(parts, kit, deadline));
