@@ -64,8 +64,11 @@ class ApplyFile(OneServerTest):
         self.assertIn("would update key app-key\n  enabled: true -> false\n", preview)
         self.assertIn("would update bucket mail\n  disable lifecycle rule trim\n", preview)
         self.assertIn("would keep user app\n", preview)
+        self.assertNotIn("bucket data", preview)  # of PREDASTORE_BUCKETS
 
-        for text, is_on in ("", True), (SITE, False), (MAIL + SITE + APP + KEY, True):
+        target = f'[targets.hook]\nurl = "{self.endpoint()}"\nsigned = false\n'
+        complete = MAIL + SITE + APP + KEY
+        for text, is_on in ("", True), (target, True), (SITE, False), (complete, True):
             self.stop()
             self.start(PREDASTORE_APPLY=self.write(text))
             self.assertEqual((self.key_works(), self.rule()["enabled"]), (is_on, is_on), text)

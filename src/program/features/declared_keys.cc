@@ -6,6 +6,7 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
+#include "admin/apply_file/edits.h"
 #include "env/periodic_task.h"
 #include "features/features.h"
 
@@ -67,8 +68,10 @@ class UndeclaredPublicWatch final : public PeriodicTask {
 
   void follow_file() {
     for (auto& [name, bucket] : buckets_) bucket.declares_folders = bucket.declares_policy = false;
-    const auto manifest = host_.options.config.startup.current_manifest();
-    for (const auto& [name, settings] : manifest->buckets) {
+    const node::StartupOptions& startup = host_.options.config.startup;
+    const admin::api::Manifest declared = admin::declarations_of(
+        {.manifest = startup.current_manifest(), .of_variable = startup.variable_buckets});
+    for (const auto& [name, settings] : declared.buckets) {
       Watched& bucket = buckets_[name];
       bucket.declares_policy = settings.policy || settings.is_public == true;
       bucket.declares_folders = settings.public_folders && !settings.public_folders->empty();
@@ -109,14 +112,19 @@ void add_file_differences(const node::ApplyFile& file, const std::string& node_n
   const std::vector<std::string>& texts = file.differences;
   if (texts.empty()) return;
   if (!file.is_latest) {
-    health.add_warning(kOtherFileAdvice, "node " + node_name + " has another apply file than the one that was applied last", {node_name});
+    health.add_warning(
+        kOtherFileAdvice,
+        "node " + node_name + " has another apply file than the one that was applied last",
+        {node_name});
     return;
   }
   for (std::size_t i = 0; i < std::min(texts.size(), kFileDifferencesMax); ++i)
     health.add_warning(kChangedByHandAdvice, texts[i], {node_name});
   if (texts.size() > kFileDifferencesMax)
-    health.add_warning(kChangedByHandAdvice, fmt::format("{} more resources differ from the apply file of node {}",
-                            texts.size() - kFileDifferencesMax, node_name), {node_name});
+    health.add_warning(kChangedByHandAdvice,
+                       fmt::format("{} more resources differ from the apply file of node {}",
+                                   texts.size() - kFileDifferencesMax, node_name),
+                       {node_name});
 }
 
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {

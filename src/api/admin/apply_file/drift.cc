@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "admin/apply_file/edits.h"
 #include "admin/apply_file/live_settings.h"
 
 namespace predastore::admin {
@@ -90,7 +91,7 @@ Task<Result<std::vector<api::FileDifference>>> compare_with_file(ApplyTarget tar
                                                                  api::CompareApplyFile scope) {
   target.view = nullptr;  // with it, a plan polls all nodes
   target.previews_rules = false;
-  api::Manifest others = *file.manifest;
+  api::Manifest others = declarations_of(file);
   api::Manifest buckets{.buckets = std::exchange(others.buckets, {})};
   if (scope.buckets) {
     const std::vector<std::string>& names = *scope.buckets;

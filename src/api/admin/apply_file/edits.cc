@@ -17,8 +17,10 @@ using meta::settings::kHadNoApplyFile;
 
 constexpr int kHistoryAttemptsMax = 16;
 
-SeenFile seen_file(const NodeFile& file) {
-  return {file.node, fingerprints_of(*file.manifest), file.is_empty};
+SeenFile seen_file(const NodeFile& file, const ApplyHistory& history) {
+  SeenFile seen{file.node, fingerprints_of(declarations_of(file)), file.is_empty};
+  if (declares_only_targets(*file.manifest)) return history.with_previous_entries(std::move(seen));
+  return seen;
 }
 
 // A starting node retries a transient error, and serves after InvalidArgument.
@@ -33,12 +35,12 @@ Error history_error(const Error& error) {
 // One attempt to apply a node's file.
 class EditRun {
  public:
-  EditRun(const ApplyTarget& target, const NodeFile& file)
-      : target_(target), file_(file), seen_(seen_file(file)) {}
+  EditRun(const ApplyTarget& target, const NodeFile& file) : target_(target), file_(file) {}
 
   Task<Result<void>> plan() {
     PREDA_CO_CHECK(co_await fetch());
     const ApplyHistory& history = stored_.history;
+    seen_ = seen_file(file_, history);
     PREDA_CO_TRY(const auto mark,
                  co_await kHadNoApplyFile.get(target_.buckets, target_.deadline(), file_.node));
     had_no_file_ = mark.has_value();
@@ -51,10 +53,10 @@ class EditRun {
       needed = edits_ = history.find_edits(seen_);
     }
     PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target_, needed));
+    const api::Manifest declared = declarations_of(file_);
     if (is_first_)
-      edits_ = history.find_first_edits(seen_,
-                                        find_cautious_edits(*file_.manifest, seen_.settings, live));
-    plan_ = plan_edit(*file_.manifest, {seen_.settings, edits_, history.disabled}, live);
+      edits_ = history.find_first_edits(seen_, find_cautious_edits(declared, seen_.settings, live));
+    plan_ = plan_edit(declared, {seen_.settings, edits_, history.disabled}, live);
     co_return Result<void>{};
   }
 
@@ -135,7 +137,7 @@ class EditRun {
 
   const ApplyTarget& target_;
   const NodeFile& file_;
-  SeenFile seen_;
+  SeenFile seen_{};
   StoredHistory stored_;
   bool had_no_file_ = false;
   bool is_first_ = false;
@@ -144,6 +146,24 @@ class EditRun {
 };
 
 }  // namespace
+
+bool declares_only_targets(const api::Manifest& manifest) {
+  return manifest.targets && !manifest.targets->empty() &&
+         encode_json(manifest) == encode_json(api::Manifest{.targets = manifest.targets});
+}
+
+api::Manifest declarations_of(const NodeFile& file) {
+  api::Manifest declared = *file.manifest;
+  if (file.of_variable == nullptr) return declared;
+  for (const auto& entry : file.of_variable->buckets) {
+    api::BucketSettings* bucket = find_entry(declared.buckets, entry.first);
+    if (bucket == nullptr)
+      declared.buckets.push_back(entry);
+    else if (!bucket->is_public.has_value() && !bucket->public_folders)
+      bucket->is_public = entry.second.is_public;
+  }
+  return declared;
+}
 
 // Order of writes: the edited settings become uncertain in the history, they are applied, and the
 // history gets their values. A rejected edit writes nothing.
@@ -179,9 +199,9 @@ Task<Result<void>> record_no_earlier_file(ApplyTarget target, std::string node) 
 }
 
 Task<Result<bool>> refresh_history(ApplyTarget target, NodeFile file) {
-  const SeenFile seen = seen_file(file);
   PREDA_CO_TRY(StoredHistory stored, co_await fetch_history(&target.buckets, target.deadline()));
   ApplyHistory& history = stored.history;
+  const SeenFile seen = seen_file(file, history);
   PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target, history.disabled));
   std::size_t changes = history.catch_up(seen) ? 1 : 0;
   changes += std::erase_if(history.deferred, [&live](const std::string& path) {

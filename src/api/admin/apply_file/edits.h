@@ -7,6 +7,11 @@
 // functions act on the first account. See docs/internals/formats/apply_history.md.
 namespace predastore::admin {
 
+// Such a file is what Helm writes for an empty `apply`, so nothing but targets has left it.
+bool declares_only_targets(const api::Manifest& manifest);
+// The file's manifest with the buckets of PREDASTORE_BUCKETS, which it may already include.
+api::Manifest declarations_of(const NodeFile& file);
+
 // Applies what has changed since the node's previous file. An unchanged file writes nothing. It can
 // be repeated after an error, and run on several nodes at once. Errors as of apply_manifest().
 Task<Result<api::AppliedChanges>> apply_edits(ApplyTarget target, NodeFile file);

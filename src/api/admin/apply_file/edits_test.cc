@@ -1,4 +1,5 @@
 #include "admin/access/grants.h"
+#include "admin/access/sso_settings.h"
 #include "admin/apply_file/caution.h"
 #include "admin/apply_file/history.h"
 #include "admin/apply_file/testing/file_fixture.h"
@@ -103,6 +104,39 @@ TEST_F(ApplyEdits, an_edit_of_the_policy_keeps_a_bucket_public_or_private) {
   EXPECT_FALSE(is_public());
 }
 
+// Helm writes such a file if `apply` is empty and `targets` is set.
+TEST_F(ApplyEdits, a_file_with_only_targets_disables_nothing_and_its_end_reverts_nothing) {
+  const auto file = [](int batch, const std::string& rest = {}) {
+    return fmt::format(R"({{"targets": {{"t": {{"url": "http://localhost/", )"
+                       R"("signing_secret": "", "batch": {}}}}}{}}})",
+                       batch, rest);
+  };
+  const std::string rest = R"(, "users": {"app": {}},
+      "keys": {"key": {"user": "app", "secret_access_key": "app-secret"}},
+      "buckets": {"mail": {)" +
+                           trim_rule("a/", 3) + "}}";
+  sees("n1", file(2, rest));
+  change_rule("set", "trim", {.expire_days = 3650});
+  EXPECT_TRUE(sees("n1", file(2)).changes.empty());
+  EXPECT_EQ(sees("n1", file(3)).changes.size(), 1U);
+  for (const std::string& next : {file(3), file(3, rest)}) {
+    for (const char* node : {"n1", "n2"}) {
+      EXPECT_TRUE(sees(node, next).changes.empty());
+      EXPECT_TRUE(run(refresh_history(target_, file_of(node, next))).value());
+    }
+    EXPECT_TRUE(is_key_enabled("key"));
+    EXPECT_EQ(rule("trim"), "a/ 3650 on");
+  }
+}
+
+TEST_F(ApplyEdits, a_preview_includes_the_buckets_of_the_variable) {
+  sees("n1", R"({"users": {"app": {}}, "buckets": {"mail": {"is_public": true}}})");
+  NodeFile next = file_of("n1", R"({"users": {"app": {}}})");
+  next.of_variable = file_of("n1", mail_file(R"("is_public": true)")).manifest;
+  EXPECT_EQ(encode_json(run(preview_edits(target_, next)).value()),
+            encode_json(api::AppliedChanges{}));
+}
+
 TEST_F(ApplyEdits, reverting_a_rejected_edit_changes_nothing) {
   sees("n1", mail_file(R"("quota": "1000")"));
   by_hand(mail_file(R"("quota": "2000")"));
@@ -173,6 +207,21 @@ TEST_F(ApplyEdits, a_large_history_has_pages_and_leaves_no_old_ones) {
   }
   EXPECT_GT(page_counts[0], 1U);
   EXPECT_EQ(page_counts[1], page_counts[0]);
+}
+
+class ApplySignOnEdits : public ApplyFileFixture {};
+
+TEST_F(ApplySignOnEdits, a_new_url_keeps_the_settings_that_were_changed_by_hand) {
+  const auto file = [](const char* host) {
+    return fmt::format(R"({{"sso": {{"url": "https://{}", "client_id": "s3", "key_days": 30}}}})",
+                       host);
+  };
+  sees("n1", file("old.example"));
+  by_hand(R"({"sso": {"key_days": 7}})");
+  sees("n1", file("new.example"));
+  const api::SsoSettings stored = get_sso(*live().identities).value();
+  EXPECT_EQ(stored.url, "https://new.example");
+  EXPECT_EQ(stored.key_days, 7U);
 }
 
 // With other hashes, the first start of a release would see an edit of every setting.

@@ -93,6 +93,19 @@ bool ApplyHistory::has_unfinished_edit() const {
                              [](const auto& each) { return each.second.starts_with(kUncertain); });
 }
 
+// Where the node has no certain value, the applied one is not an edit.
+SeenFile ApplyHistory::with_previous_entries(SeenFile file) const {
+  const Baseline* own = baseline_of(file.node);
+  for (const auto& [path, hash] : own != nullptr ? own->settings : applied_) {
+    if (file.settings.contains(path) || SettingPath::parse(path).section == "targets") continue;
+    if (hash.starts_with(kUncertain))
+      copy_fingerprint(applied_, path, file.settings);
+    else
+      file.settings.emplace(path, hash);
+  }
+  return {std::move(file.node), std::move(file.settings)};
+}
+
 SettingPaths ApplyHistory::find_edits(const SeenFile& file) const {
   const Baseline* own = baseline_of(file.node);
   const Fingerprints previous = own != nullptr ? own->settings : Fingerprints{};

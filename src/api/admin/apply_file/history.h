@@ -29,6 +29,8 @@ class ApplyHistory {
   // Other nodes have applied this file, and a later one, since this node's previous file.
   bool is_outdated(const SeenFile& file) const;
   bool has_unfinished_edit() const;
+  // Adds the settings of the node's previous file, other than targets, that `file` lacks.
+  SeenFile with_previous_entries(SeenFile file) const;
 
   // The settings that differ from the node's previous file, unless another node has applied them.
   // Includes those that have left the file.

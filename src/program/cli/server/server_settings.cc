@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/access_keys.h"
+#include "admin/apply_file/edits.h"
 #include "audit/audit_sink.h"
 #include "base/parse.h"
 #include "cli/access/manifest_file.h"
@@ -130,7 +131,10 @@ Result<node::ApplyFile::Content> with_variable_buckets(admin::api::Manifest mani
                                                        const NamedValue& buckets,
                                                        node::ApplyFile::Content of_variable) {
   if (encode_json(manifest) == encode_json(admin::api::Manifest{})) return of_variable;
-  PREDA_CHECK(add_declared_buckets(buckets, manifest));
+  // The node must still recognize such a file. It adds the buckets with admin::declarations_of().
+  if (!admin::declares_only_targets(manifest)) {
+    PREDA_CHECK(add_declared_buckets(buckets, manifest));
+  }
   return std::make_shared<const admin::api::Manifest>(std::move(manifest));
 }
 

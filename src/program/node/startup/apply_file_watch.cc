@@ -66,7 +66,8 @@ Result<void> log_applied(const Result<admin::api::AppliedChanges>& applied) {
 // With their settings from the file.
 Task<Result<void>> create_variable_buckets(admin::ApplyTarget target, admin::NodeFile file) {
   admin::api::Manifest missing;
-  for (const auto& entry : file.manifest->buckets) {
+  const admin::api::Manifest declared = admin::declarations_of(file);
+  for (const auto& entry : declared.buckets) {
     if (admin::find_entry(file.of_variable->buckets, entry.first) == nullptr) continue;
     const auto found = co_await target.buckets.get_bucket(entry.first, target.deadline());
     if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
