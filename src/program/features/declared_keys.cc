@@ -6,6 +6,7 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
+#include "admin/apply_file/edits.h"
 #include "env/periodic_task.h"
 #include "features/features.h"
 
@@ -67,8 +68,10 @@ class UndeclaredPublicWatch final : public PeriodicTask {
 
   void follow_file() {
     for (auto& [name, bucket] : buckets_) bucket.declares_folders = bucket.declares_policy = false;
-    const auto manifest = host_.options.config.startup.current_manifest();
-    for (const auto& [name, settings] : manifest->buckets) {
+    const node::StartupOptions& startup = host_.options.config.startup;
+    const admin::api::Manifest declared = admin::declarations_of(
+        {.manifest = startup.current_manifest(), .of_variable = startup.variable_buckets});
+    for (const auto& [name, settings] : declared.buckets) {
       Watched& bucket = buckets_[name];
       bucket.declares_policy = settings.policy || settings.is_public == true;
       bucket.declares_folders = settings.public_folders && !settings.public_folders->empty();
