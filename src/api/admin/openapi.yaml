@@ -1939,7 +1939,7 @@ paths:
       x-action: predastore:SetSso
       x-sessions: never
       requestBody:
-        content: { application/json: { schema: { $ref: "#/components/schemas/SsoSettings" } } }
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetSso" } } }
       responses:
         "200":
           description: Success
@@ -4384,6 +4384,19 @@ components:
       properties:
         set: { type: object, additionalProperties: { type: array, items: { type: string } }, description: "By key. Each value is a list, which is empty for none. s3.signature_v2 has `on` or `off`, and audit.webhook has the URL and optionally a token." }
         unset: { type: array, items: { type: string }, description: "Keys that the nodes' configurations decide again." }
+    SetSso:
+      type: object
+      additionalProperties: false
+      properties:
+        url: { type: string, description: "The issuer. Required at first, like `client_id`." }
+        client_id: { type: string }
+        client_secret: { type: string, description: "Empty for a public client. Never returned." }
+        display_name: { type: string, description: "On the sign-in button." }
+        scopes: { type: string, description: "Separated by spaces; empty selects them." }
+        claim: { type: string, description: "Lists a person's groups; `groups` by default." }
+        key_days: { type: integer, minimum: 0, description: "How long keys work after a sign-in; 30 by default." }
+        same_people: { type: boolean, description: "Whether a new issuer has the same people, with the same `sub`. Required once some have users." }
+        people_of: { type: string, description: "Binds the users of this former provider by `sub`." }
     SetStorageClass:
       type: object
       description: "At least one field must be present."
@@ -4483,9 +4496,15 @@ components:
       required: [buckets]
       properties:
         buckets: { type: array, items: { type: string } }
+    SsoPeople:
+      type: object
+      required: [provider, users]
+      properties:
+        provider: { type: string, description: "Its issuer, or its id if it was deleted." }
+        users: { type: integer, minimum: 0 }
     SsoSettings:
       type: object
-      description: "A field that is present replaces the stored value. A new provider starts with the defaults."
+      description: "A field that is present replaces the stored value. A new URL keeps the client secret only for the same people."
       additionalProperties: false
       properties:
         url: { type: string, description: "The issuer. Required at first, like `client_id`." }
@@ -4497,13 +4516,20 @@ components:
         key_days: { type: integer, minimum: 0, description: "How long keys work after a sign-in; 30 by default." }
     SsoStatus:
       type: object
-      required: [from_minio_variables, redirect_uri, groups]
+      required: [from_minio_variables, redirect_uri, groups, former_people, skipped_policies]
       properties:
         settings: { $ref: "#/components/schemas/SsoSettings", description: "Absent if single sign-on is off." }
         from_minio_variables: { type: boolean }
         redirect_uri: { type: string, description: "Of the responding node; empty if its console is off." }
         groups: { type: object, additionalProperties: { type: string }, description: "The provider's group, by the name of the local one." }
         problem: { type: string, description: "Why the responding node cannot use the provider." }
+        has_client_secret: { type: boolean }
+        people: { $ref: "#/components/schemas/SsoPeople", description: "Those whom a change of the issuer concerns." }
+        former_people: { type: array, items: { $ref: "#/components/schemas/SsoPeople" }, description: "They cannot sign in, and their keys are suspended." }
+        skipped_policies: { type: array, items: { type: string }, description: "With MinIO's variables: a claim with one of these missing policies rejects the sign-in." }
+        rejects_unknown_values: { type: boolean, description: "Any value without a policy or group does." }
+        kept_users: { type: integer, minimum: 0, description: "This request bound them to the provider." }
+        released_users: { type: integer, minimum: 0, description: "This request left them with a former one." }
     StagedRing:
       type: object
       required: [epoch, algorithm, vnodes, slots, version, sum]
