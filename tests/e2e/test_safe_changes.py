@@ -232,6 +232,18 @@ class SafeChanges(OneServerTest):
         self.write(site + "[buckets.data]\npublic = false\n[buckets.docs]\npublic = true")
         self.wait_for("the warnings end", lambda: not self.problems(code="undeclared_public"))
 
+    def test_a_new_provider_in_the_nodes_file_keeps_a_setting_that_was_changed_by_hand(self):
+        def settings():
+            return self.query("sso", "show").get("settings", {})
+
+        text = f'[sso]\nclient_id = "storage"\nkey_days = 90\nurl = "{self.endpoint()}/first"'
+        self.start(PREDASTORE_APPLY=self.write(text))
+        self.wait_for("the provider is stored", settings)
+        self.cli("sso", "set", "--key-days", 7)
+        self.write(text.replace("/first", "/second"))
+        self.wait_for("the provider changes", lambda: settings()["url"].endswith("/second"))
+        self.assertEqual(settings()["key_days"], 7)
+
     def test_a_file_declares_single_sign_on(self):
         self.start()
         text = '[groups.staff]\nsso_group = "people"\n[sso]\nclient_id = "storage"\n'

@@ -114,12 +114,6 @@ class EditPlanner {
 
   void narrow(api::PolicySettings& /*managed*/) {}
 
-  // Another provider starts with the defaults.
-  void narrow(api::SsoSettings& sso) {
-    if (!is_edited("connection") || sso.url == live_.identity(at_)->entity().url())
-      keep_edited(sso);
-  }
-
   void narrow(api::GroupSettings& group) {
     auto policies = merge_list("policies", group.policies);
     keep_edited(group);
