@@ -360,6 +360,7 @@ class MinioVariables(PeopleTest):
         self.assertEqual(self.write(key), "ok")
         self.assertEqual(self.exchange({"sub": "bob", "groups": "readwrite,frozen"}).status, 403)
         self.expect_rejection("might deny access: frozen.", groups="readwrite,choir,frozen")
+        self.wait_for_problem("names no policy", code="sso_claim_values")
         self.assertEqual(self.write(key), DENIED)
         self.cli("group", "create", "frozen", "--sso-group", "frozen")
         self.sign_in(groups="readwrite,frozen")

@@ -84,7 +84,9 @@ Result<access::PeopleChange> store_minio_sign_on(const node::Config& config,
 // A rejected sign-in leaves no reason in the user, so a missing policy is only the likely one.
 bool may_have_rejected_for_values(const access::AccessState& state,
                                   const access::Entity& provider) {
-  if (provider.is_mirrored() || !access::rejects_unknown_values(state, provider)) return false;
+  if (provider.is_mirrored() || (!access::rejects_unknown_values(state, provider) &&
+                                 access::find_rejected_values(state, provider).empty()))
+    return false;
   return std::ranges::any_of(access::list_entities(state, access::Entity::USER, provider.account()),
                              [&provider](const access::Record* user) {
                                const access::pb::Person& person = user->entity().person();
@@ -181,8 +183,8 @@ class SignOnWatch final : public PeriodicTask {
       warn(kProviderAdvice, " cannot use the identity provider: " + text);
     if (provider != nullptr && may_have_rejected_for_values(*snapshot->state, provider->entity()))
       health.add_warning(kClaimValuesAdvice,
-                                 "people are suspended after a rejected sign-in, and any claim "
-                                 "value that names no policy or group rejects one");
+                         "people are suspended after a rejected sign-in, possibly for a claim "
+                         "value that names no policy or group");
     if (!undeclared_.empty())
       warn(kSignOnVariablesAdvice,
            " has not stored its settings for single sign-on: " + undeclared_);
