@@ -278,9 +278,13 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
   const std::string options_name{access_records::kOptions};
   AccessRecord options = local.find(options_name)->stored;
   const AccessRecord theirs = source_record(source, options_name);
-  // The list describes the source's policies, and the one from here may be an earlier copy of it.
+  // Only the source knows whether its list is complete. A policy that was skipped here still is.
+  const access::Strings skipped_here = options.options().skipped_policies().names();
   if (theirs.has_options()) options.mutable_options()->clear_skipped_policies();
   options.mutable_options()->MergeFrom(theirs.options());
+  for (const std::string& name : skipped_here)
+    access::add_unique(*options.mutable_options()->mutable_skipped_policies()->mutable_names(),
+                       name);
   options.mutable_options()->set_first_account(local.first_account().id);
   options.DiscardUnknownFields();
   write(options);
