@@ -99,6 +99,12 @@ bool claims_policies(const pb::SignOn& settings) {
   return is_from_minio(settings) && settings.role_policies().empty();
 }
 
+// A record without settings counts as that of the issuer at its URL. If MinIO's variables had led
+// to another issuer, the operator is asked once too often, which is the safe error.
+bool knows_issuer(const Entity& provider) {
+  return !is_from_minio(provider.sign_on()) || !provider.sign_on().minio_issuer().empty();
+}
+
 // With MinIO's variables, only discovery reveals the issuer. While one of the two is unknown, the
 // address of the discovery document decides.
 bool is_same_issuer(const Record* previous, const std::string& url, const pb::SignOn& settings) {
@@ -106,7 +112,7 @@ bool is_same_issuer(const Record* previous, const std::string& url, const pb::Si
   const Entity& provider = previous->entity();
   if (!is_from_minio(settings)) return url == issuer_of(provider);
   if (settings.minio_issuer() == issuer_of(provider)) return true;
-  return (settings.minio_issuer().empty() || provider.sign_on().minio_issuer().empty()) &&
+  return (settings.minio_issuer().empty() || !knows_issuer(provider)) &&
          (url == provider.url() ||
           settings.minio_config_url() == provider.sign_on().minio_config_url());
 }
@@ -121,16 +127,18 @@ std::string ask_about_people(const ProviderPeople& people, const std::string& is
 
 // The unsaved record for `url`. People and their sessions refer to a record's id, so the record
 // `previous` moves to the new URL if `inherits` and no role needs it.
-Entity prepare_provider(Transaction& transaction, const std::string& url, const Record* previous,
-                        bool inherits) {
+Entity prepare_provider(Transaction& transaction, const std::string& url,
+                        const pb::SignOn& settings, const Record* previous, bool inherits) {
   const AccessState& state = transaction.state();
   const Entity fresh = new_entity(Entity::PROVIDER, state.first_account().id, url);
   Entity provider = fresh;
   if (const auto stored = get_entity(state, Entity::PROVIDER, fresh.account(), fresh.name())) {
     provider = (*stored)->entity();
-    // A record's name ignores the scheme and the case, so it can belong to another issuer.
+    // The record can belong to another issuer: its name ignores the scheme and the case, and with
+    // MinIO's variables it is only the address of a document.
+    const std::string& issuer = settings.minio_issuer().empty() ? url : settings.minio_issuer();
     const bool is_previous = previous != nullptr && previous->entity().id() == provider.id();
-    if (is_previous ? !inherits : provider.url() != url && has_people(state, provider.id())) {
+    if (is_previous ? !inherits : provider.url() != issuer && has_people(state, provider.id())) {
       transaction.erase(**stored);
       provider.clear_id();
     }
@@ -385,15 +393,22 @@ Result<PeopleChange> set_sign_on(Transaction& transaction, const std::string& ur
         ask_about_people(people, settings.minio_issuer().empty() ? url : settings.minio_issuer()));
   const bool inherits = people.count == 0 || is_same || has_same_people.value_or(false);
 
-  if (previous != nullptr && is_same && is_from_minio(settings) && settings.minio_issuer().empty())
-    settings.set_minio_issuer(previous->entity().sign_on().minio_issuer());
+  // Until discovery, expect the issuer of the people who may have users under this address.
+  if (is_from_minio(settings) && settings.minio_issuer().empty()) {
+    const Entity named = new_entity(Entity::PROVIDER, state.first_account().id, url);
+    const auto stored = get_entity(state, Entity::PROVIDER, named.account(), named.name());
+    const Record* known = stored ? *stored : nullptr;
+    if (is_same) known = previous;
+    if (known != nullptr && knows_issuer(known->entity()))
+      settings.set_minio_issuer(issuer_of(known->entity()));
+  }
   if (state.feature_level() < feature::kDiscoveredIssuer) settings.clear_minio_issuer();
   const bool keeps_access =
       inherits && current != nullptr && grants_alike(current->entity().sign_on(), settings);
   settings.set_epoch(keeps_access ? current->entity().sign_on().epoch()
                                   : transaction.generator().next_u64() | 1U);
   PREDA_CHECK(remove_sign_on(transaction));
-  Entity provider = prepare_provider(transaction, url, previous, inherits);
+  Entity provider = prepare_provider(transaction, url, settings, previous, inherits);
   if (provider.url() != url && !is_from_minio(settings))
     return make_error(ErrorCode::Conflict,
                       "the provider is registered for roles as " + provider.url() +

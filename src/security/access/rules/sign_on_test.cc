@@ -243,6 +243,28 @@ TEST_F(SignOnTest, with_minios_variables_the_discovered_issuer_decides) {
   EXPECT_TRUE(may(key_, "s3:GetObject"));
 }
 
+TEST_F(SignOnTest, another_issuer_at_the_address_of_a_removed_provider_needs_an_answer) {
+  ASSERT_TRUE(declare("https://idp.test"));
+  ASSERT_TRUE(change(remove_sign_on));
+  issuer_ = "https://other.test";
+  EXPECT_FALSE(declare("https://idp.test", issuer_));
+  ASSERT_TRUE(declare("https://idp.test"));
+  EXPECT_THAT(sign_in({"readers"}), HasSubstr("new issuer"));
+  issuer_ = "https://idp.test";
+  EXPECT_EQ(sign_in({"readers"}), "");
+}
+
+TEST_F(SignOnTest, another_issuer_at_the_address_of_a_former_provider_inherits_nobody) {
+  ASSERT_TRUE(configure("https://second.test", false));
+  issuer_ = "https://other.test";
+  ASSERT_TRUE(declare("https://idp.test"));
+  EXPECT_THAT(sign_in({"readers"}), HasSubstr("new issuer"));
+  ASSERT_TRUE(configure("https://second.test", false));
+  ASSERT_TRUE(declare("https://idp.test", issuer_));
+  EXPECT_THAT(sign_in({"readers"}), HasSubstr("former identity provider"));
+  EXPECT_FALSE(may(key_, "s3:GetObject"));
+}
+
 TEST_F(SignOnTest, only_a_skipped_policy_rejects_a_sign_in) {
   ASSERT_TRUE(declare("https://idp.test"));
   EXPECT_EQ(sign_in({"readers", "choir"}), "");
