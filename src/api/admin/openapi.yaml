@@ -2839,6 +2839,13 @@ components:
       required: [buckets]
       properties:
         buckets: { type: array, items: { $ref: "#/components/schemas/BucketLoss" } }
+    DomainTolerance:
+      type: object
+      required: [count, limit, except]
+      properties:
+        count: { type: integer, minimum: 0, description: "How many more may fail, whichever they are." }
+        limit: { type: string, description: "What allows no more, such as chunks, queued_chunk, voters, metadata_copies, key or unverified." }
+        except: { type: array, items: { $ref: "#/components/schemas/ExceptedDrive" }, description: "These stop their node, and must not fail." }
     Drive:
       type: object
       required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, reclaimable_bytes, capacity_bytes]
@@ -2946,6 +2953,12 @@ components:
       required: [error]
       properties:
         error: { type: string }
+    ExceptedDrive:
+      type: object
+      required: [node, drive]
+      properties:
+        node: { type: string }
+        drive: { type: string }
     Explain:
       type: object
       description: "Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and none of them, the caller is a user that has no other policy."
@@ -3069,6 +3082,7 @@ components:
         nodes: { type: array, items: { $ref: "#/components/schemas/HealingNode" } }
         chunks_acknowledged: { type: integer, minimum: 0, description: "Unrepairable, and not counted in `chunks_left`." }
         scans: { type: array, items: { $ref: "#/components/schemas/ShardScan" } }
+        next_step: { type: string, description: "For the unrepairable chunks, as in the status." }
     HealingNode:
       type: object
       required: [name, chunks_repaired, bytes_repaired, client_requests, client_requests_late]
@@ -3578,6 +3592,7 @@ components:
         versions_scanned: { type: integer, minimum: 0 }
         scans: { type: array, items: { $ref: "#/components/schemas/ShardScan" }, description: "These may find further losses." }
         storage_offline: { type: boolean, description: "A node or drive is offline or being removed, so unlisted objects may be unreadable too." }
+        next_step: { type: string, description: "For the listed objects, as in the status." }
     Maintenance:
       type: object
       additionalProperties: false
@@ -3907,6 +3922,8 @@ components:
         drive_failures_left: { type: integer, minimum: 0 }
         may_fail: { type: string }
         capacity: { $ref: "#/components/schemas/Capacity" }
+        file_system_failures_left: { type: integer, minimum: 0, description: "As for the cluster." }
+        tolerance: { $ref: "#/components/schemas/Tolerance" }
     PreviewRule:
       type: object
       additionalProperties: false
@@ -3928,6 +3945,7 @@ components:
         drive: { type: string, description: "The path of the affected drive." }
         resource: { type: string, description: "What is affected: NODE, NODE:DRIVE, the name of a bucket, pool, target or check, or `cluster`." }
         muted_until_ms: { type: integer, description: "Since 1970. Only in `muted`." }
+        consequence: { type: boolean, description: "Present if the problem follows from the nearest earlier one without this field. It then has the `next_step` and the `command` of that cause." }
     PromoteStandby:
       type: object
       additionalProperties: false
@@ -4724,7 +4742,7 @@ components:
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
         drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
         drive_rebuild_fits: { type: boolean, description: "Whether the other drives have space to rebuild any one drive. Otherwise some of its shards wait for its replacement. Absent without shards." }
-        problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "The most severe first." }
+        problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "Each cause precedes its consequences. The cause of the most severe problem is first." }
         muted: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "Omitted from `problems`, `reasons` and `warnings`." }
         failing_paths: { type: array, items: { $ref: "#/components/schemas/FailingPath" } }
         failing_tasks: { type: array, items: { $ref: "#/components/schemas/FailingTask" } }
@@ -4741,6 +4759,7 @@ components:
         standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
         minio_files: { $ref: "#/components/schemas/MinioFiles", description: "Only those of the responding node." }
         pools: { type: array, items: { $ref: "#/components/schemas/PoolStatus" }, description: "Absent in a cluster without pools, and without a quorum." }
+        tolerance: { $ref: "#/components/schemas/Tolerance", description: "Absent while the cluster waits for an upgrade." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -4869,6 +4888,17 @@ components:
       properties:
         leader_only: { type: boolean, description: "Any other node returns 503 and sends nothing." }
         bucket: { type: string, description: "For an s3 target that covers several buckets." }
+    Tolerance:
+      type: object
+      description: "The further failures that would leave all data readable."
+      required: [drive, disk, node]
+      properties:
+        drive: { $ref: "#/components/schemas/DomainTolerance" }
+        disk: { $ref: "#/components/schemas/DomainTolerance", description: "Drives on one disk fail together." }
+        node: { $ref: "#/components/schemas/DomainTolerance" }
+        zone: { $ref: "#/components/schemas/DomainTolerance", description: "Absent if the ring names no zone." }
+        summary: { type: string, description: "Such as \"any 1 node\". Absent if nothing may fail." }
+        reason: { type: string, description: "Why the layout allows no more. Absent after a fault." }
     TopologyChange:
       type: object
       description: "A completed change or, with `dry_run`, its plan."
@@ -4970,6 +5000,7 @@ components:
         seconds_left: { type: integer, description: "Until the level rises automatically." }
         waits_for: { type: array, items: { type: string }, description: "Nodes that do not support the next level." }
         held: { type: boolean, description: "By an operator." }
+        requested: { type: boolean, description: "Present after `--upgrade now`: the level rises as soon as all nodes support a higher one." }
     Upkeep:
       type: object
       description: "Drive maintenance since the process started."
