@@ -57,7 +57,7 @@ def create_clone() -> None:
     shutil.rmtree(CLONE, ignore_errors=True)
     subprocess.run(["git", "clone", "--quiet", "--shared", ROOT, CLONE], check=True)
     (CLONE / "build").mkdir()
-    for installed in ("build/venv", "build/conda", "console/node_modules"):
+    for installed in ("build/venv", "build/venv-debian", "build/conda", "console/node_modules"):
         if (ROOT / installed).exists():
             (CLONE / installed).symlink_to(ROOT / installed)
 

@@ -18,7 +18,7 @@ import iam_clients
 import outcomes
 
 # Appended, so that Debian's boto3 keeps precedence over the one in the virtual environment.
-sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build" / "venv"}))
+sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build/venv-debian"}))
 with outcomes.setup("import Playwright (scripts/install_dependencies --test)"):
     from playwright.sync_api import expect, sync_playwright
 

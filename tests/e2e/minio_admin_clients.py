@@ -21,7 +21,7 @@ import harness
 import minio_server
 from one_server import Key
 
-sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build" / "venv"}))
+sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build/venv-debian"}))
 from argon2.low_level import Type, hash_secret_raw
 from minio import MinioAdmin
 from minio.credentials import StaticProvider

@@ -3,12 +3,12 @@
 runs with PREDASTORE_SOAK=1 only."""
 import os
 import subprocess
-import sys
 import unittest
 
 import harness
+import python_packages
 
-PACKAGES = ["deltalake==1.7.0", "pyarrow==27.0.0"]
+PACKAGES = ["deltalake==1.8.0", "pyarrow==27.0.0"]
 WRITERS, EACH = 8, 4
 # Its arguments are the table's address and the endpoint; keys come from the environment.
 PROGRAM = """
@@ -33,13 +33,10 @@ again = deltalake.DeltaTable(table, storage_options=options).to_pyarrow_table()
 assert sorted(again["id"].to_pylist()) == list(range(5, %d)), again
 os._exit(0)  # pyarrow's threads can abort the interpreter's shutdown
 """ % (WRITERS, WRITERS * EACH, WRITERS * EACH - 1, WRITERS * EACH)
-PYTHON = harness.BUILD / "delta" / "bin" / "python"  # kept for the next run
 
 
 def fetch():
-    if not PYTHON.exists():
-        subprocess.run([sys.executable, "-m", "venv", harness.BUILD / "delta"], check=True, timeout=300)
-    subprocess.run([PYTHON, "-m", "pip", "install", "-q", *PACKAGES], check=True, timeout=900)
+    return python_packages.install("delta", *PACKAGES) / "python"
 
 
 class Delta(harness.ClusterTest):
@@ -51,7 +48,7 @@ class Delta(harness.ClusterTest):
 
     def test_writers_of_one_table(self):
         bucket = self.bucket()
-        done = subprocess.run([PYTHON, "-c", PROGRAM, f"s3://{bucket}/table", self.cluster.endpoint(2)], env=self.cluster.client_env(2),
+        done = subprocess.run([fetch(), "-c", PROGRAM, f"s3://{bucket}/table", self.cluster.endpoint(2)], env=self.cluster.client_env(2),
                               capture_output=True, text=True, timeout=600)
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
 

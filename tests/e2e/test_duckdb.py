@@ -3,12 +3,12 @@
 own package cannot reach. Its packages have 60 MB, so it runs with PREDASTORE_SOAK=1 only."""
 import os
 import subprocess
-import sys
 import unittest
 
 import harness
+import python_packages
 
-PACKAGES = ["duckdb==2.0.1", "s3fs==2026.9.0"]
+PACKAGES = ["duckdb==2.0.1", "s3fs==2027.1.0"]
 ROWS, GROUPS = 2_000_000, 5
 # Its arguments are the bucket and the endpoint; keys come from the environment.
 PROGRAM = """
@@ -33,13 +33,10 @@ assert few == db.sql("select md5('1234567')").fetchall(), few
 by_part = db.sql(f"select part, count(*) from {listed} group by part order by part").fetchall()
 assert by_part == [(part, %d) for part in range(%d)], by_part
 """ % (GROUPS, ROWS, GROUPS, ROWS // GROUPS, GROUPS)
-PYTHON = harness.BUILD / "duckdb" / "bin" / "python"  # kept for the next run
 
 
 def fetch():
-    if not PYTHON.exists():
-        subprocess.run([sys.executable, "-m", "venv", harness.BUILD / "duckdb"], check=True, timeout=300)
-    subprocess.run([PYTHON, "-m", "pip", "install", "-q", *PACKAGES], check=True, timeout=900)
+    return python_packages.install("duckdb", *PACKAGES) / "python"
 
 
 class DuckDb(harness.ClusterTest):
@@ -51,7 +48,7 @@ class DuckDb(harness.ClusterTest):
 
     def test_parquet_files_are_written_and_queried(self):
         bucket = self.bucket()
-        done = subprocess.run([PYTHON, "-c", PROGRAM, bucket, self.cluster.endpoint(2)], env=self.cluster.client_env(2), capture_output=True,
+        done = subprocess.run([fetch(), "-c", PROGRAM, bucket, self.cluster.endpoint(2)], env=self.cluster.client_env(2), capture_output=True,
                               text=True, timeout=600)
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
 

@@ -26,6 +26,7 @@ def is_wanted():
 
 
 def fetch():
+    shutil.rmtree(WORK / "lib", ignore_errors=True)  # other versions would stay on the class path
     run("mvn", "-q", "-B", "-f", SOURCES / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={WORK / 'lib'}")
 
 

@@ -20,7 +20,7 @@ import outcomes
 from containers import http_get, output, podman
 from observe import Observer
 
-sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build" / "venv"}))
+sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build/venv-debian"}))
 with outcomes.setup("import minio-py (scripts/install_dependencies --test)"):
     import minio
 

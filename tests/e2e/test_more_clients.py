@@ -14,7 +14,7 @@ from harness import MIB, Pattern
 from notification_lab import Receiver
 
 MINIO_GO = pathlib.Path("/usr/share/gocode/src/github.com/minio/minio-go/v7/functional_tests.go")
-GO = shutil.which("go") or "/usr/lib/go/bin/go"
+GO = shutil.which("go")
 
 # The functional tests by name and outcome: PASS, NA (the client was told NotImplemented) or FAIL. Tests whose name comes twice run
 # once with signatures of version 2 and once with version 4.
@@ -57,7 +57,7 @@ class MinioGo(harness.ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        if not MINIO_GO.exists() or not os.path.exists(GO):
+        if not MINIO_GO.exists() or not GO:
             raise unittest.SkipTest("Go and golang-github-minio-minio-go-v7-dev are not here (scripts/install_dependencies --test)")
         super().setUpClass()
 

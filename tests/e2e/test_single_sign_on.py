@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """AssumeRoleWithWebIdentity with ID tokens from npm's oidc-provider, which runs over HTTPS."""
-import fcntl
 import json
 import os
 import pathlib
@@ -13,28 +12,16 @@ import urllib.parse
 import urllib.request
 
 import harness
+import node_packages
 import outcomes
 from iam_clients import allow, client, outcome
 
-PACKAGE = "oidc-provider@8.8.1"  # the last major version that supports Debian 12's Node.js
+PACKAGE = "oidc-provider@9.17.0"
 CALLBACK = "https://127.0.0.1/callback"  # never requested
 
 
 def install():
-    """Returns the provider's script. Several test files may call this concurrently."""
-    target = harness.BUILD / "e2e-oidc"
-    target.mkdir(parents=True, exist_ok=True)
-    source = pathlib.Path(__file__).parent / "js" / "oidc_provider.mjs"
-    script = target / source.name
-    with (target / "lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (target / "package-lock.json").exists():
-            (target / "package.json").write_text('{"private": true}\n')
-            subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",
-                            "--loglevel=error", PACKAGE], cwd=target, check=True, timeout=600)
-        if not script.exists() or script.read_bytes() != source.read_bytes():
-            shutil.copy(source, script)
-    return script
+    return node_packages.install("e2e-oidc", "oidc_provider.mjs", PACKAGE)
 
 
 class StopAtCallback(urllib.request.HTTPErrorProcessor):

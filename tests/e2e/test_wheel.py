@@ -19,7 +19,7 @@ from declared_server import ROOT_KEY, fetch
 from temporary_server import TemporaryServerTest, require_loopback_only
 
 PACKAGES = (
-    "boto3==1.43.11 cloudpickle==3.1.3 hypothesis==6.179.0 pyarrow==27.0.0"
+    "boto3==1.45.15 cloudpickle==3.1.3 hypothesis==6.179.0 pyarrow==27.0.0"
     " pytest==9.2.0 twine==7.0.0"
 )
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups")
@@ -58,7 +58,7 @@ class Wheel(TemporaryServerTest):
     @classmethod
     def setUpClass(cls):
         with outcomes.setup("install the Python packages"):
-            cls.tools = python_packages.install("wheel", *PACKAGES.split())
+            cls.tools = python_packages.install("wheel", *PACKAGES.split(), debian=True)
         cls.venv = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         if containers.RELEASE:
             output("cp", *pathlib.Path(containers.RELEASE).glob("*.whl"), cls.venv)

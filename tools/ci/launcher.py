@@ -14,9 +14,8 @@ from ci.verdict import Judge, Result
 SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
 # Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-# Debian has no package of micromamba, which tools/conda_prefix needs. The build accepts any
-# Node.js.
-BORROWED_PROGRAMS = ("micromamba", "node", "npm")
+# These come from the caller's PATH: Debian has no micromamba, and only older languages.
+BORROWED_PROGRAMS = ("micromamba", "node", "npm", "go", "gofmt", "java", "javac", "mvn")
 # Left over in a shell, these would silently change what a job tests.
 REMOVED_PREFIXES = ("PREDASTORE_", "GTEST_", "ASAN_", "LSAN_", "TSAN_", "UBSAN_", "PYTHON",
                     "VIRTUAL_ENV", "AWS_", "MINIO_", "TEST_STALLS")
@@ -46,7 +45,9 @@ def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
     if release := inherited.get("PREDASTORE_RELEASE"):
         inherited["PREDASTORE_RELEASE"] = os.path.abspath(release)
         inherited["PREDASTORE_PROGRAM"] = unpack_program(release, directory / "released")
-    return inherited | {"PATH": f"{SYSTEM_PATH}:{borrowed}", "TEST_SEED": str(seed),
+    # For tools/default_python. A job's python3 is Debian's, which has Debian's boto3.
+    inherited.setdefault("DEFAULT_PYTHON", shutil.which("python3") or sys.executable)
+    return inherited | {"PATH": f"{borrowed}:{SYSTEM_PATH}", "TEST_SEED": str(seed),
                         "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
 
 

@@ -1,0 +1,30 @@
+"""The npm packages of the scripts in js/."""
+
+import fcntl
+import pathlib
+import shutil
+import subprocess
+
+import harness
+
+
+def install(name: str, script: str, *packages: str) -> pathlib.Path:
+    """Returns a copy of the script next to its packages. Tests may call this concurrently.
+
+    It may download, so call it with network access.
+    """
+    target = harness.BUILD / name
+    target.mkdir(parents=True, exist_ok=True)
+    source, copy = pathlib.Path(__file__).parent / "js" / script, target / script
+    marker = target / "installed"
+    with (target / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not marker.exists() or marker.read_text() != " ".join(packages):
+            (target / "package.json").write_text('{"private": true}\n')
+            options = ["--no-audit", "--no-fund", "--ignore-scripts", "--loglevel=error"]
+            command = ["npm", "install", *options, *packages]
+            subprocess.run(command, cwd=target, check=True, timeout=600)
+            marker.write_text(" ".join(packages))
+        if not copy.exists() or copy.read_bytes() != source.read_bytes():
+            shutil.copy(source, copy)
+    return copy
