@@ -23,12 +23,18 @@ container_user() {
 # program in it. The container's build directory is build/container.
 prepare_toolchain() {
   "$engine" build --target toolchain --tag predastore-toolchain .
+  local image=predastore-toolchain
+  if [ "$1" = --privileged ]; then
+    # The tests outside the basic tier also need newer languages than Debian has.
+    image=predastore-tests
+    "$engine" build --file tests/Dockerfile --tag "$image" .
+  fi
   mkdir -p build/container/home
   # git rejects a repository that belongs to another user unless it is marked as safe.
   toolchain=("$engine" run --rm --init --security-opt label=disable "$@"
     --env HOME=/src/build/home --env CCACHE_DIR=/src/build/ccache --env XDG_CACHE_HOME=/src/build/cache
     --volume "$PWD:/src" --volume "$PWD/build/container:/src/build" --volume /tmp --volume /var/tmp
-    predastore-toolchain sh -c 'git config --global safe.directory /src && exec "$@"' sh)
+    "$image" sh -c 'git config --global safe.directory /src && exec "$@"' sh)
 }
 
 # Succeeds if these arguments of run_jobs start no job outside the basic tier.

@@ -153,6 +153,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: scripts/site
         env:
           PREDASTORE_DOWNLOAD_URL: ${{ github.server_url }}/${{ github.repository }}/releases

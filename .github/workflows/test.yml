@@ -28,7 +28,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      image: buildpack-deps:bookworm-scm
+      # Debian 12 with the Python of .python-version. The builds of setup-python need a newer glibc.
+      image: python:3.15-bookworm
       # The tests create namespaces, mounts, loop devices and cgroups with a memory limit.
       options: --privileged --init --cgroupns=host
       volumes: [/tmp, /var/tmp]
@@ -47,6 +48,18 @@ jobs:
         with:
           micromamba-version: 2.9.0-0
           init-shell: none
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: tests/porcupine/go.mod
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: .node-version
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - run: .github/install_maven
       - uses: actions/cache/restore@v4
         with:
           path: /var/cache/ccache

@@ -343,6 +343,16 @@ class Scheduling(PipelineTest):
         self.declare("[required.sample.a]\ncommand = 'micromamba; ! command -v private-client'")
         self.script("test", "--all")
 
+    def test_jobs_get_the_languages_of_the_caller_but_debians_python(self):
+        for name in ("node", "go", "java", "python3"):
+            self.write(f"bin/{name}", "#!/bin/sh\necho newer").chmod(0o755)
+        self.environment["PATH"] = f"{self.root}/bin:{os.environ['PATH']}"
+        self.environment.pop("DEFAULT_PYTHON", None)
+        command = ("for each in node go java $DEFAULT_PYTHON; do test $($each) = newer; done; "
+                   "test $(command -v python3) = /usr/bin/python3")
+        self.declare(f"[required.sample.a]\ncommand = '{command}'")
+        self.script("test", "--all")
+
     def test_repeat_runs_a_job_again_after_one_round_without_load(self):
         self.declare(self.TIERS, long=3600)
         self.script("test", "--repeat", "2", "sample/second")

@@ -2,9 +2,9 @@
 """Runs the commands of the release workflow on the last commit, in a container like the runner's.
 
 The container is a new Debian 12 with the workflow's options. Jobs that GitHub runs on Ubuntu itself
-run in it as an ordinary user. No action runs: the test provides the checkout, micromamba and the
-artifacts. The files contain the program that is already built, and scripts/test is omitted. With
-WORKFLOW_COMPILES=1, every command runs unchanged, which takes hours.
+run in it as an ordinary user. No action runs: the test provides the checkout, micromamba, Python
+and the artifacts. The files contain the program that is already built, and scripts/test is omitted.
+With WORKFLOW_COMPILES=1, every command runs unchanged, which takes hours.
 """
 import os
 import pathlib
@@ -57,7 +57,10 @@ class Workflow(unittest.TestCase):
         output("git", "clone", "--quiet", "--no-hardlinks", harness.ROOT, root / "checkout")
         output("chown", "-R", RUNNER, root / "checkout")
         container = WORKFLOW["jobs"]["build"]["container"]
-        volumes = list(container["volumes"])
+        cls.python = output(harness.ROOT / "tools/default_python").strip()
+        prefix = output(cls.python, "-c", "import sys; print(sys.base_prefix)").strip()
+        cls.python = pathlib.Path("/python", pathlib.Path(cls.python).relative_to(prefix))
+        volumes = [*container["volumes"], f"{prefix}:/python:ro"]
         if not COMPILES:
             (root / "built").mkdir()
             output("cp", harness.BINARY, harness.BUILD / "libraries.json", root / "built")
@@ -86,6 +89,9 @@ class Workflow(unittest.TestCase):
                          **job.get("env", {}), **step.get("env", {})}
             options = [re.sub(r"\$\{\{ (\S+) }}", lambda found: self.context[found[1]],
                               f"--env={variable}={value}") for variable, value in variables.items()]
+            if any("setup-python" in each.get("uses", "") for each in job["steps"]):
+                options += [f"--env=DEFAULT_PYTHON={self.python}",
+                            "--env=LD_LIBRARY_PATH=/python/lib"]
             if "container" not in job:
                 options += [f"--user={RUNNER}", "--env=HOME=/home/runner"]
             self.shell(command, *options)
