@@ -15,6 +15,8 @@ export default ts.config({ ignores: ["dist", "src/api/schema.d.ts"] }, js.config
     "@typescript-eslint/no-non-null-assertion": "error",
     "@typescript-eslint/switch-exhaustiveness-check": ["error", { considerDefaultExhaustiveForUnions: true }],
     eqeqeq: "error",
+    // The page shows only the message of an error.
+    "preserve-caught-error": "off",
     "max-lines": ["error", 600],
     "max-lines-per-function": ["error", 70],
     "no-eval": "error",

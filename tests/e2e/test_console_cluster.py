@@ -227,7 +227,8 @@ class Operations(ConsoleTest):
         for number in (2, 5):
             self.cluster.kill(number)
         expect(heading(page, "Unavailable")).to_be_visible()
-        expect(page.get_by_role("list", name="Problems").first).to_contain_text("If most voters are lost")
+        problems = page.get_by_role("list", name="Problems").first
+        expect(problems).to_contain_text("If most voters are lost")
         expect(page.get_by_text("The cluster serves no requests.")).to_be_visible()
         review(page, "overview-unavailable")
         go(page, "cluster/n1")

@@ -91,7 +91,8 @@ class ThreeNodes(Exchanges, JoinedClusterTest):
         self.write("afterwards")
         harness.wait_for(
             "`heal status` points to the earlier drives",
-            lambda: "If an earlier drive still exists" in self.cluster.run_admin("heal", "status").stdout,
+            lambda: "If an earlier drive still exists"
+            in self.cluster.run_admin("heal", "status").stdout,
         )
         data = self.cluster.base / "old-data"
         shutil.copytree(earlier[2][0], data / "drives/0")

@@ -50,7 +50,8 @@ class AdviceTest(unittest.TestCase):
         self.machines.wait_for_report("node ls", lambda nodes: node_of(nodes, number)["up"])
 
     def ring(self):
-        return sorted(slot["name"] for slot in self.machines.report("ring show")["current"]["slots"])
+        slots = self.machines.report("ring show")["current"]["slots"]
+        return sorted(slot["name"] for slot in slots)
 
 
 class OneNode(AdviceTest):

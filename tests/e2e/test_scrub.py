@@ -97,8 +97,8 @@ class UnlinkedFiles(ScrubTest):
                 with contextlib.suppress(FileNotFoundError):
                     damage(path)
             # The drive is offline for a moment if the node takes the deletion for a rollback.
-            scrub = "scrub start --node n2 --wait".split()
-            wait_for("the scrub has run", lambda: cluster.run_admin(*scrub).returncode == 0)
+            wait_for("the scrub has run", lambda: cluster.run_admin(
+                "scrub", "start", "--node", "n2", "--wait").returncode == 0)
             ledger.put(self.s3, bucket, damage.__name__, Pattern("later", 256 * KIB))
             cluster.wait_for_status(state="healthy", may_fail="any 1 node")
             cluster.kill(2)

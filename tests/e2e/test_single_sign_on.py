@@ -58,8 +58,8 @@ class Provider:
             return browser.open(url, urllib.parse.urlencode(fields).encode(), timeout=60)
 
         application = {"client_id": client_id, "redirect_uri": CALLBACK}
-        page = post(f"{self.issuer}/auth", response_type="code", scope="openid groups",
-                    **application)
+        request = {"response_type": "code", "scope": "openid groups", **application}
+        page = browser.open(f"{self.issuer}/auth?{urllib.parse.urlencode(request)}", timeout=60)
         page = post(page.url, prompt="login", login=user, password="any")
         callback = urllib.parse.urlsplit(post(page.url, prompt="consent").headers["Location"])
         return json.load(post(f"{self.issuer}/token", grant_type="authorization_code",

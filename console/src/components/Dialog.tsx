@@ -24,7 +24,7 @@ export function Dialog(
     return () => dialog?.close();
   }, []);
   // In a long form, an error would otherwise appear below the visible area.
-  const shownAlert = useRef<Element | null>();
+  const shownAlert = useRef<Element | null | undefined>(undefined);
   useLayoutEffect(() => {
     const alert = ref.current?.querySelector(".dialog-body > [role=alert]");
     if (alert !== shownAlert.current) alert?.scrollIntoView({ block: "nearest" });

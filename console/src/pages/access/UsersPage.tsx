@@ -167,7 +167,7 @@ function CreateDialog({ kind, onCreate, onClose }: CreateProps) {
 
   const policies = useLoad(can(`iam:Attach${kind}Policy`) ? listPolicies : null, []).data;
   // If a later step fails, the next attempt must not create the entity again.
-  const created = useRef<string>();
+  const created = useRef<string | undefined>(undefined);
 
   const owner = { [`${kind}Name`]: name };
   const create: Request = { action: `Create${kind}`, parameters: owner };

@@ -109,8 +109,7 @@ function ProblemList({ groups, linkNodes }: { groups: Group[]; linkNodes?: boole
                 </p>
               ))}
               <p class="muted">
-                <Message text={next_step} />{" "}
-                {mutedUntil !== undefined && `Muted until ${formatTime(mutedUntil)}. `}
+                <Message text={next_step} /> {mutedUntil !== undefined && `Muted until ${formatTime(mutedUntil)}. `}
                 {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
               </p>
             </div>

@@ -1,7 +1,18 @@
 import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
 import { latestStatus } from "../../api/status";
-import { Button, Card, ErrorNotice, Facts, Loaded, Message, Name, Notice, Progress, StateBadge } from "../../components";
+import {
+  Button,
+  Card,
+  ErrorNotice,
+  Facts,
+  Loaded,
+  Message,
+  Name,
+  Notice,
+  Progress,
+  StateBadge,
+} from "../../components";
 import { formatBytes, formatCount, formatDuration, formatPercent, formatRate, plural } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
 import { useStore } from "../../lib/store";

@@ -208,7 +208,7 @@ export function ObjectGrid(props: Props) {
 }
 
 /** The menu is rendered outside the grid, which would clip it. It returns the focus to the grid. */
-function useRowMenu(grid: RefObject<HTMLElement>, menuOf: Props["menuOf"]) {
+function useRowMenu(grid: RefObject<HTMLElement | null>, menuOf: Props["menuOf"]) {
   const [shown, setShown] = useState<{ entry: Entry; rowId: string }>();
   const close = (): void => {
     setShown(undefined);

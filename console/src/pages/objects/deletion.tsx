@@ -32,7 +32,7 @@ interface Tally {
 /** Runs the deletion and counts its results. Unmounting stops it. */
 export function useDeletion({ bucket, entries, allVersions, ...job }: Job) {
   const [tally, setTally] = useState<Tally>();
-  const controller = useRef<AbortController>();
+  const controller = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => controller.current?.abort(), []);
   const unit = allVersions ? "version" : "object";
   const action = useAction(async () => {

@@ -30,7 +30,7 @@ export function useListing(fetchPage: FetchPage): Listing {
   const state = stored.source === fetchPage ? stored : INITIAL;
   const latest = useRef(state);
   latest.current = state;
-  const controller = useRef<AbortController>();
+  const controller = useRef<AbortController | undefined>(undefined);
 
   const load = useCallback(
     async (from: State, pages: number) => {

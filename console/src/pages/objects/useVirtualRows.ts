@@ -6,7 +6,7 @@ const OVERSCAN_ROWS = 8;
 
 export interface VirtualRows {
   /** Attach to the scrolling element. Its CSS sets `--row-height`, in px. */
-  viewport: RefObject<HTMLDivElement>;
+  viewport: RefObject<HTMLDivElement | null>;
   first: number;
   end: number;
   rowHeight: number;

@@ -79,7 +79,7 @@ function plotOptions(metric: Metric, width: number, onCursor: (slot: number | nu
 
 export function Chart({ times, metric }: { times: number[]; metric: Metric }) {
   const container = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot | undefined>(undefined);
   const definition = useRef(metric);
   const [cursor, setCursor] = useState<number | null>(null);
   const dark = useStore(isDark);
