@@ -14,8 +14,8 @@ from ci.verdict import Judge, Result
 SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
 # Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-# These come from the caller's PATH: Debian has no micromamba, and only older languages.
-BORROWED_PROGRAMS = ("micromamba", "node", "npm", "go", "gofmt", "java", "javac", "mvn")
+# These come from the caller's PATH: Debian has no micromamba, and older versions of the rest.
+BORROWED_PROGRAMS = ("micromamba", "cmake", "node", "npm", "go", "gofmt", "java", "javac", "mvn")
 # Left over in a shell, these would silently change what a job tests.
 REMOVED_PREFIXES = ("PREDASTORE_", "GTEST_", "ASAN_", "LSAN_", "TSAN_", "UBSAN_", "PYTHON",
                     "VIRTUAL_ENV", "AWS_", "MINIO_", "TEST_STALLS")
