@@ -228,6 +228,16 @@ TEST(Causes, a_stopped_node_is_one_problem_with_one_step) {
   EXPECT_EQ(problem_with_code(report, "node_rebuild").command, "predastore heal resume");
 }
 
+TEST(Causes, a_running_spare_replaces_a_lost_node) {
+  ClusterReport report = three_nodes();
+  report.nodes[2].is_up = false;
+  EXPECT_THAT(problem_with_code(report, "node_down").next_step, ::testing::HasSubstr("node join"));
+  cluster::NodeReport& spare = report.nodes.emplace_back();
+  spare.is_up = spare.is_drive_good = true;
+  spare.is_voter = spare.may_hold_data = false;
+  EXPECT_THAT(problem_with_code(report, "node_down").next_step, ::testing::EndsWith("spare node."));
+}
+
 TEST(Causes, a_lost_drive_precedes_its_more_severe_consequences) {
   ClusterReport report = three_nodes();
   report.nodes.resize(1);

@@ -121,7 +121,8 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
       co_await call.object_names.find(std::move(damaged), call.deadline(kNameSearchTimeout));
 
   api::Heal heal = heal_totals(progress, report);
-  if (heal.chunks_unrepairable > 0) heal.next_step = loss_advice(report);
+  if (heal.chunks_unrepairable > report.acknowledged_chunks.size())
+    heal.next_step = loss_advice(report);
   heal.chunks_acknowledged = report.acknowledged_chunks.size();
   if (heal.state == "waiting" && heal.chunks_waiting + heal.chunks_unrepairable <
                                      report.state->repair_pending + heal.chunks_acknowledged)

@@ -55,7 +55,7 @@ bool follows_stopped_node(const Case& it) {
     return false;
   const repair::Outage* const outage = outage_of(it.report, it.node);
   if (it.is_filled_drive()) return outage != nullptr && outage->has_started;
-  return it.is_rebuild() || it.is_unreadable_data() || it.is({"no_space"});
+  return it.is_rebuild() || it.is_unreadable_data() || it.is({"no_space", "job_stalled"});
 }
 
 bool follows_failed_drive(const Case& it) {

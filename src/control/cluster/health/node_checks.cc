@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/self_report_checks.h"
@@ -15,10 +17,17 @@ constexpr Advice kNodeDown{
     "node_down",
     "Start the node on its machine, and read `journalctl -u predastore` if that fails. If the disk "
     "of its data directory has failed, first stop the service and mount an empty disk there. If "
-    "the machine is lost, "
-    "run `predastore node token NEW_NODE --host ADDRESS --out FILE`, then `predastore node join "
-    "--token FILE` on the new machine, and then `predastore node replace {0} --with NEW_NODE "
-    "--dead`.",
+    "the machine is lost, run `predastore node token NEW_NODE --host ADDRESS --out FILE`, then "
+    "`predastore node join --token FILE` on the new machine, and then `predastore node replace {0} "
+    "--with NEW_NODE --dead`.",
+    "start predastore", false, "systemctl"};
+constexpr Advice kNodeDownBesideSpare{
+    "node_down",
+    "Start the node on its machine, and read `journalctl -u predastore` if that fails. If the disk "
+    "of its data directory has failed, first stop the service and mount an empty disk there. If "
+    "the machine is lost, run `predastore node replace {0} --with NEW_NODE --dead` with the name "
+    "of "
+    "a spare node.",
     "start predastore", false, "systemctl"};
 constexpr Advice kRebuiltNodeDown{
     "node_down",
@@ -29,7 +38,8 @@ constexpr Advice kRebuiltNodeDown{
 constexpr Advice kNeededNodeDown{
     "node_down",
     "Start the node on its machine, and keep its disks and the affected objects. Only if its disks "
-    "are destroyed, run `predastore node rm {0} --dead`, which reports what would be lost.",
+    "are destroyed, start it with empty disks, or join a new node and run `predastore node replace "
+    "{0} --with NEW_NODE --dead`. The status or that command then reports the loss.",
     "start predastore", false, "systemctl"};
 constexpr Advice kNodeDownWithoutQuorum{
     "node_down",
@@ -56,7 +66,9 @@ const Advice& advice_on_outage(const ClusterReport& report, const NodeReport& no
   if (!is_readable) return kNeededNodeDown;
   const repair::Outage* const outage = outage_of(report, node);
   const bool is_rebuilt = outage != nullptr && outage->state == repair::OutageState::rebuilt;
-  return is_rebuilt ? kRebuiltNodeDown : kNodeDown;
+  if (is_rebuilt) return kRebuiltNodeDown;
+  const auto is_spare = [](const NodeReport& each) { return each.is_up && !each.may_hold_data; };
+  return std::ranges::any_of(report.nodes, is_spare) ? kNodeDownBesideSpare : kNodeDown;
 }
 
 void warn_of_tcp_fallback(const ClusterReport& report, const NodeReport& node, Health& health) {

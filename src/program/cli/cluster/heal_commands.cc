@@ -64,7 +64,7 @@ void print_damaged(const api::Heal& heal) {
   if (heal.chunks_acknowledged > 0)
     fmt::print("the loss of {} is acknowledged; later losses are listed first\n",
                counted(heal.chunks_acknowledged, "chunk"));
-  print_next_step(heal.next_step);
+  if (heal.chunks_unrepairable > heal.chunks_acknowledged) print_next_step(heal.next_step);
 }
 
 void print_scans(const std::vector<api::ShardScan>& scans) {

@@ -30,8 +30,8 @@ enum class Rank : std::uint8_t {
   good_node,
   muted,
   effect,
-  faulty_part,
   warning,
+  faulty_part,
   error,
   essential,
 };
@@ -133,7 +133,8 @@ void add_problems(const api::Status& all, std::vector<Block>& blocks) {
     blocks.push_back(
         {"  note   A mute does not restore redundancy, so the cluster stays degraded.\n",
          Rank::essential});
-  std::size_t tasks = 0;
+  // Most tasks fail without the metadata.
+  std::size_t tasks = all.state == "unavailable" ? kShownTasksMax : 0;
   for (const api::FailingTask& task : all.failing_tasks)
     blocks.push_back({fmt::format("task     \"{}\" failed its last run on node {}: {}\n", task.name,
                                   task.node, task.error),
@@ -155,7 +156,8 @@ std::string status_screen(const std::string& summary, const api::Status& status,
     for (auto block = blocks.rbegin(); block != blocks.rend(); ++block) {
       if (block->rank != rank) continue;
       if (rows <= kScreenRows && rank != Rank::further_task && !is_within_problem) break;
-      is_within_problem = rank >= Rank::warning && block->text.starts_with("  ");
+      is_within_problem =
+          (rank == Rank::warning || rank == Rank::error) && block->text.starts_with("  ");
       rows -= count_rows(block->text);
       omitted += static_cast<std::uint64_t>(std::ranges::count(block->text, '\n'));
       block->text.clear();
