@@ -38,6 +38,22 @@ bool do_chunks_span_all_drives(const meta::Topology& topology,
   });
 }
 
+// Whether a shard that the layout places on `node` is on none of its drives. The layout alone does
+// not show the shards of a lost drive. The caller awaits in the same expression.
+Task<bool> lacks_local_shard(shard::DriveSet& drives, const ChunkLayout& layout, NodeId node,
+                             ShardKey moved, Instant deadline) {
+  for (std::size_t i = 0; i < layout.places.size(); ++i) {
+    const ShardPlace& place = layout.places[i];
+    ShardKey key = moved;
+    key.role = ShardRole{static_cast<std::uint8_t>(i)};
+    if (key == moved || place.node != node || !place.is_stored) continue;
+    if (place.is_missing) co_return true;
+    const std::vector<DriveId> holders = co_await drives.holders_of(key, place.write_id, deadline);
+    if (holders.empty()) co_return true;
+  }
+  co_return false;
+}
+
 }  // namespace
 
 DriveBalance::DriveBalance(Environment env, DriveBalanceOptions options, meta::MetaService& meta,
@@ -109,7 +125,7 @@ Task<void> DriveBalance::look() {
       obstacles_.erase(from);
     if (pass.moved + pass.waiting + pass.failed > 0)
       is_at_work = true;
-    else if (!pass.is_leaving)
+    else if (!pass.is_leaving && !pass.has_damage)  // Repaired chunks may move after the rest.
       stuck_.add(drives, from);
   }
   if (is_at_work) co_return;
@@ -231,6 +247,16 @@ Task<void> DriveBalance::move_one(shard::ShardInfo shard, const Page* page, Pass
   }
   order.to = takers_for(drives_.drives(), pass->from, options_.watermarks);
   if (order.to.empty() && !pass->is_leaving) co_return;
+  if (!pass->is_leaving) {
+    // Repair needs the new drive for the lost shard. With an intact shard on it instead, the
+    // failure of the new drive would cost the chunk a second shard.
+    const bool needs_repair = co_await lacks_local_shard(
+        drives_, *order.layout, options_.self, shard.key, env_.clock.now() + kCallTimeout);
+    if (needs_repair) {
+      pass->has_damage = true;
+      co_return;
+    }
+  }
   const std::uint64_t bytes = shard.logical_size_bytes;
   order.shard = shard;
   const ShardMoves::Outcome outcome = co_await moves_.move(std::move(order));
