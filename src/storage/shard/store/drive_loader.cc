@@ -83,6 +83,46 @@ bool is_empty(kv::KeyValueStore& index) {
   return true;
 }
 
+std::string shard_file_path(const ShardStoreOptions& options, ShardFileId id) {
+  return options.directory + "/shards/" + shard_file_name(id);
+}
+
+// None: the file has no valid header of this cluster.
+Task<std::optional<DriveId>> load_file_owner(Environment env,
+                                             std::shared_ptr<const ShardStoreOptions> options,
+                                             ShardFileId id) {
+  const FileMode mode{};
+  const auto file = co_await env.files.open(shard_file_path(*options, id), mode);
+  if (!file) co_return std::nullopt;
+  const auto bytes = co_await (*file)->read(0, kFileHeaderSizeBytes);
+  if (!bytes) co_return std::nullopt;
+  const auto header = decode_file_header(*bytes);
+  if (!header || header->cluster != options->cluster) co_return std::nullopt;
+  co_return header->drive;
+}
+
+// A disk that is mounted over an open drive gets that drive's new files until the node notices.
+// Renames those files. False, and nothing is renamed: neither the index nor a file header confirms
+// `drive.id`, so the identity may be wrong instead.
+Task<Result<bool>> set_aside_foreign_files(Environment env,
+                                           std::shared_ptr<const ShardStoreOptions> options,
+                                           std::vector<ShardFileId> foreign,
+                                           std::vector<ShardFileId> others, bool has_own_index) {
+  bool is_confirmed = has_own_index;
+  for (std::size_t i = 0; i < others.size() && !is_confirmed; ++i) {
+    const std::optional<DriveId> owner = co_await load_file_owner(env, options, others[i]);
+    is_confirmed = owner == options->drive;
+  }
+  if (!is_confirmed) co_return false;
+  for (const ShardFileId id : foreign) {
+    const std::string path = shard_file_path(*options, id);
+    const std::string renamed = path + ".foreign";
+    PREDA_CO_CHECK(co_await env.files.rename(path, renamed));
+    telemetry::log_warn("set aside a shard file of another drive", {{"file", renamed}});
+  }
+  co_return true;
+}
+
 }  // namespace
 
 DriveLoader::DriveLoader(Environment env, std::shared_ptr<const ShardStoreOptions> options,
@@ -154,9 +194,20 @@ Task<Result<void>> DriveLoader::find_files() {
 }
 
 Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
+  std::vector<ShardFileId> foreign;
+  std::optional<Error> rejection;
   for (const ShardFileId id : ids) {
     PREDA_CO_CHECK(check_stop());
-    PREDA_CO_TRY(const FoundFile found, co_await recovery_.examine(id));
+    const Result<FoundFile> examined = co_await recovery_.examine(id);
+    if (!examined) {
+      if (files_.contains(id)) co_return examined.error();
+      const std::optional<DriveId> owner = co_await load_file_owner(env_, options_, id);
+      if (!owner || *owner == options_->drive) co_return examined.error();
+      foreign.push_back(id);
+      rejection = examined.error();
+      continue;
+    }
+    const FoundFile& found = *examined;
     const SealedFile row = row_of(found.size_bytes, found.trailer);
     const auto stored = files_.find(id);
     if (stored != files_.end() && stored->second != row) has_outdated_rows_ = true;
@@ -167,6 +218,12 @@ Task<Result<void>> DriveLoader::examine(std::vector<ShardFileId> ids) {
     if (std::exchange(files_[id], row) != row) changed_rows_.insert(id);
     examined_[id] = found;
     if (found.last_write_ms) loaded_.recovered_files[id] = *found.last_write_ms;
+  }
+  if (rejection) {
+    PREDA_CO_TRY(const bool is_set_aside,
+                 co_await set_aside_foreign_files(env_, options_, std::move(foreign), all_files(),
+                                                  mark_.has_value()));
+    if (!is_set_aside) co_return *rejection;
   }
   report_all(recovery_.take_damage());
   DriveWriter::Start& start = loaded_.start;

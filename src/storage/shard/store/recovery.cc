@@ -157,7 +157,9 @@ Task<Result<void>> FileRecovery::check_header(std::shared_ptr<File> file, ShardF
   }
   if (header->cluster != options_->cluster || header->drive != options_->drive) {
     co_return make_error(ErrorCode::InvalidArgument,
-                         path_of(id) + " belongs to another cluster or drive");
+                         path_of(id) +
+                             " belongs to another cluster or drive. If the right disk is mounted, "
+                             "move the file out of the drive and restart the node");
   }
   if (header->file_id != id) report(id, 0, "the shard file name does not match its header");
   co_return Result<void>{};
