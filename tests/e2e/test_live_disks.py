@@ -9,10 +9,10 @@ import unittest
 
 import disks
 import harness
-from operator_lab import builders, maintenance
+from operator_lab import builders, fullness, maintenance
 from operator_lab.installation import any_drive_may_fail, any_node_may_fail
 from package_machines import PackageMachines
-from test_dead_disk import DiskTest, codes
+from test_dead_disk import DiskTest, codes, is_complete
 
 
 class LiveTest(DiskTest):
@@ -45,6 +45,46 @@ class OneMachine(LiveTest):
         site.administer(machine, "recover", "--yes")
         machine.start()
         site.wait_until(lambda status: "earlier drives" in str(status.get("problems")))
+
+    def test_a_replacement_that_dies_before_its_rebuild_loses_nothing(self):
+        site = self.site
+        builders.serve_directories(site, 3)
+        machine = site.machines[0]
+        # With a fourth drive, some chunks have no shard on the dead disk, and can be moved.
+        maintenance.add_drive(site, machine)
+        fullness.fill(site, 0.5)
+        site.wait_until(any_drive_may_fail)
+        site.administer(machine, "heal", "pause")
+        point, moved = machine.points[2], "moved shards between drives"
+        passes = machine.expect_log("/v1/heal/pause").count(moved)
+        machine.exchange(point, site.new_disk())
+        site.administer(machine, "drive", "replace", point)
+        machine.expect_log(moved, count=passes + 1)
+        machine.exchange(point, site.new_disk())
+        site.administer(machine, "drive", "replace", point)
+        site.verify()
+        site.administer(machine, "heal", "resume")
+        self.expect_clean_health()
+
+    def test_a_disk_that_was_mounted_over_its_replacement_keeps_its_shards(self):
+        site = self.site
+        builders.serve_directories(site, 3)
+        site.wait_until(any_drive_may_fail)
+        machine = site.machines[0]
+        point = machine.points[2]
+        original = machine.detach(point)
+        site.administer(machine, "drive", "replace", point)
+        harness.wait_for("the rebuild has begun", lambda: any(point.glob("shards/*.shard")))
+        site.wait_until(any_drive_may_fail)
+        machine.stop()
+        stray = next(point.glob("shards/*.shard"))
+        # A running server creates such files until its next check of drive.id.
+        shutil.copy(stray, original.path / "shards")
+        machine.attach(point, original)
+        machine.start()
+        self.assertNotIn("belongs to another", str(site.wait_until(is_complete)["problems"]))
+        self.expect_clean_health()
+        self.assertTrue(stray.with_suffix(".shard.foreign").exists())
 
 
 class ThreeMachines(LiveTest):

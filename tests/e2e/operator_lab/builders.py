@@ -17,12 +17,12 @@ def demo(site):
 
 
 def server_directories(site):
-    _serve_directories(site, site.random.choice([3, 3, 4]))
+    serve_directories(site, site.random.choice([3, 3, 4]))
 
 
 def grown_by_drives(site):
     if site.random.random() < 0.5:
-        _serve_directories(site, 1)
+        serve_directories(site, 1)
     else:
         _cluster_init(site)
     for _ in range(2):
@@ -37,7 +37,7 @@ def joined_nodes(site):
 
 def two_pools(site):
     """The first objects stay in the default pool."""
-    _serve_directories(site, 3)
+    serve_directories(site, 3)
     machine = site.machines[0]
     for _ in range(3):
         maintenance.add_hard_disk(site, machine)
@@ -57,7 +57,7 @@ def home_server(site):
     site.connect(machine.home)
 
 
-def _serve_directories(site, count):
+def serve_directories(site, count):
     machine = site.new_machine(has_home=False)
     site.note("server " + " ".join(str(machine.add_disk()) for _ in range(count)))
     machine.start()
