@@ -85,6 +85,36 @@ class ApplyFile(OneServerTest):
         self.s3.head_bucket(Bucket="more")
         self.assertTrue(self.key_works())
 
+    def test_a_rename_keeps_the_changes_of_commands(self):
+        self.start(PREDASTORE_APPLY=self.write(SITE + APP + KEY))
+        self.cli("group", "rm-user", "staff", "app")
+        self.iam.delete_user_policy(UserName="app", PolicyName="permissions")
+        self.iam.update_user(UserName="app", NewUserName="shop")
+        self.iam.update_group(GroupName="staff", NewGroupName="crew")
+        renamed = (SITE + APP + KEY).replace("users.app", "users.shop").replace('"app"', '"shop"')
+        file = self.write(renamed.replace("staff", "crew") + "[buckets.more]")
+        self.wait_for("the edit is applied",
+                      lambda: outcome(self.s3.head_bucket, Bucket="more") == "ok")
+        for _ in range(2):
+            self.assertEqual(self.query("user", "show", "shop")["groups"], [])
+            self.assertEqual(self.iam.list_user_policies(UserName="shop")["PolicyNames"], [])
+            self.start(PREDASTORE_APPLY=file)
+        self.wait_for_problem("user shop differs", code="apply_file_differs")
+
+    def test_a_warning_names_a_change_once_and_its_remedy(self):
+        self.start(PREDASTORE_APPLY=self.write(SITE + APP + KEY))
+        self.assertIn("write enabled = false", self.cli("key", "disable", "app-key").stderr)
+        self.assertIn(": public. A restart", self.cli("bucket", "set", "site", "--private").stderr)
+
+    def test_the_status_explains_an_empty_and_a_rejected_file(self):
+        self.start(PREDASTORE_APPLY=self.write(SITE + APP + KEY))
+        self.write("")
+        problem = self.wait_for_problem("bucket site is public", code="undeclared_public")
+        with self.subTest("empty"):
+            self.assertIn("the file is empty", problem)
+        self.write((SITE + APP + KEY).replace("users.app", "users.shop").replace('"app"', '"shop"'))
+        self.assertIn("The node retries", self.wait_for_problem("update-user", code="apply_file"))
+
     def test_the_variable_creates_a_missing_bucket_but_does_not_publish_one_again(self):
         variable = "site:public,data"
         self.start(PREDASTORE_BUCKETS=variable)

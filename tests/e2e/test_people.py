@@ -13,6 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+from botocore.exceptions import ClientError
+
 import disks
 import harness
 import minio_identities as minio
@@ -212,6 +214,15 @@ class People(PeopleTest):
         self.assertEqual((self.write(self.key), fetch(link).status), ("ok", 200))
         self.assertEqual(self.sign_in(groups="staff", preferred_username="x").user["name"], "ann")
 
+    def test_a_moved_provider_asks_for_the_new_url_in_the_apply_file(self) -> None:
+        file = self.base / "store.toml"
+        file.write_text(f'[sso]\nurl = "{self.provider.url}"\nclient_id = "app"\n')
+        self.start(PREDASTORE_APPLY=file)
+        self.provider.url += "/moved"
+        remedy = f"through {self.provider.url}, so change `url` in the file"
+        self.assertIn(remedy, self.cli("sso", "set", self.provider.url, "--same-people").stderr)
+        self.wait_for_problem(remedy, code="apply_file_differs")
+
     def test_new_people_inherit_no_user_until_the_operator_says_so(self) -> None:
         former = self.provider.url
         self.provider.url += "/other"
@@ -220,6 +231,8 @@ class People(PeopleTest):
         self.assertIn(f"--people-of {former}`", done.stderr)
         self.assertRegex(done.stdout, "client secret +none")
         self.assertEqual(self.write(self.key), DENIED)
+        with self.assertRaisesRegex(ClientError, "unless the identity provider has changed"):
+            self.client("s3", self.key).list_objects_v2(Bucket="data")
         self.assertIn("no longer sign in", self.cli("user", "show", "ann").stdout)
         self.cli("sso", "set", "--client-secret-file", self.base / "secret", "--same-people")
         self.expect_rejection("former identity provider", groups="staff")

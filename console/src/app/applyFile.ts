@@ -44,7 +44,7 @@ export function watchDeclaredSettings(): void {
     const added = (await compare(buckets))?.find(({ resource, details }) =>
       details.some((detail) => !isKnown(resource, detail)),
     );
-    if (added) toastWarning(`${added.text}. A restart keeps your change. Make it in the file too.`);
+    if (added) toastWarning(`${added.text}. A restart keeps your change. Update the file to match.`);
     return response;
   });
 }

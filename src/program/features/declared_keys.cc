@@ -33,6 +33,9 @@ constexpr cluster::Advice kUndeclaredPublicAdvice{
     "undeclared_public",
     "Removing a line does not withdraw access. Write `public = false` for the bucket, or declare "
     "its public folders or its policy."};
+constexpr cluster::Advice kEmptyFileAdvice{"undeclared_public",
+                                           "An empty file changes nothing. Restore its content, or "
+                                           "write `public = false` for the bucket."};
 
 // Finds buckets whose policy is public although the apply file does not say so. A bucket that is
 // removed from the file is watched until the node restarts.
@@ -46,12 +49,17 @@ class UndeclaredPublicWatch final : public PeriodicTask {
   Task<Result<FeatureHealth>> check(Instant /*deadline*/) {
     FeatureHealth health;
     const std::string& node_name = host_.options.config.node_name;
+    const node::StartupOptions& startup = host_.options.config.startup;
+    const bool is_empty = startup.apply_file->read_error.empty() &&
+                          startup.current_manifest() == startup.variable_buckets;
     for (const auto& [name, bucket] : buckets_) {
       if (bucket.undeclared.empty()) continue;
       health.add_warning(
-          kUndeclaredPublicAdvice,
-          fmt::format("bucket {} is public ({}), which the apply file of node {} does not declare",
-                      name, bucket.undeclared, node_name),
+          is_empty ? kEmptyFileAdvice : kUndeclaredPublicAdvice,
+          fmt::format(
+              "bucket {} is public ({}), which the apply file of node {} does not declare{}", name,
+              bucket.undeclared, node_name,
+              is_empty ? ", because the file is empty or missing" : ""),
           {.node = node_name});
     }
     co_return health;
@@ -151,7 +159,8 @@ Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadli
     if (!problem.empty())
       health.add_warning(
           kApplyFileAdvice,
-          "the apply file of node " + config.node_name + " is not applied: " + problem,
+          fmt::format("the apply file of node {} is not applied: {}{}", config.node_name, problem,
+                      file->read_error.empty() ? ". The node retries within a minute" : ""),
           {.node = config.node_name});
     add_file_differences(*file, config.node_name, health);
   }

@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "access/rules/people.h"
+#include "access/rules/sign_on.h"
 #include "admin/apply_file/edits.h"
 #include "admin/apply_file/live_settings.h"
 
@@ -26,6 +28,7 @@ std::string setting_in_detail(const std::string& detail) {
     if (detail.find(kind) != start) continue;
     return detail.substr(start, std::min(detail.find(" as {"), detail.find(" from {")) - start);
   }
+  if (detail.starts_with("public access: ")) return "public";  // one setting of the file
   if (detail.find(" -> ") != std::string::npos) return detail.substr(0, detail.find(": "));
   if (detail.ends_with(" versioning")) return "versioning";
   return "the file would " + detail;
@@ -59,6 +62,22 @@ void adopt_member_order(const LiveSettings& live, const SettingPath& list,
   if (std::ranges::is_permutation(stored, *declared)) declared = std::move(stored);
 }
 
+// No file can move people to another issuer, so a plan would only fail. Clears such a URL.
+void compare_issuer(const NodeFile& file, const access::AccessState& state, api::SsoSettings& sso,
+                    std::vector<api::FileDifference>& found) {
+  const access::Record* current = access::find_sign_on(state);
+  if (!sso.url || current == nullptr || current->is_mirrored()) return;
+  const std::string& issuer = access::issuer_of(current->entity());
+  if (*sso.url == issuer || !access::has_people(state, current->entity().id())) return;
+  api::FileDifference difference{"sso"};
+  difference.text = fmt::format(
+      "sso differs from {}: url. People sign in through {}, so change `url` in the file to that",
+      file_title(file), issuer);
+  difference.details.push_back(fmt::format("url: {} -> {}", issuer, *sso.url));
+  found.push_back(std::move(difference));
+  sso.url.reset();
+}
+
 Task<Result<void>> compare_part(const ApplyTarget& target, const NodeFile& file, api::Manifest part,
                                 std::vector<api::FileDifference>* found) {
   part.dry_run = true;
@@ -78,7 +97,10 @@ Task<Result<void>> compare_part(const ApplyTarget& target, const NodeFile& file,
     if (!returns_at_start) found->push_back(describe_difference(file, change));
   }
   for (const std::string& id : planned->revoked_keys.value_or(std::vector<std::string>{})) {
-    const std::string text = fmt::format("key {} has a revoked secret in {}", id, file_title(file));
+    const std::string text = fmt::format(
+        "key {} has a revoked secret in {} (remove the key there, write enabled = false, or "
+        "declare a new secret)",
+        id, file_title(file));
     found->push_back({"key " + id, text, {"revoked"}, true});
   }
   co_return Result<void>{};
@@ -107,6 +129,7 @@ Task<Result<std::vector<api::FileDifference>>> compare_with_file(ApplyTarget tar
     adopt_member_order(live, {"users", name, "groups"}, user.groups);
   }
   std::vector<api::FileDifference> found;
+  if (others.sso) compare_issuer(file, *live.identities, *others.sso, found);
   PREDA_CO_CHECK(co_await compare_part(target, file, std::move(others), &found));
   if (buckets.buckets.empty()) co_return found;
   PREDA_CO_CHECK(co_await compare_part(target, file, std::move(buckets), &found));
@@ -130,7 +153,7 @@ std::string describe_new_differences(const std::vector<api::FileDifference>& bef
     text += (i == 0 ? "" : "; ") + after[i].text;
   if (after.size() > kDifferencesNamedMax)
     text += fmt::format("; and {} more", after.size() - kDifferencesNamedMax);
-  return text + ". A restart keeps your change. Make it in the file too";
+  return text + ". A restart keeps your change. Update the file to match";
 }
 
 }  // namespace predastore::admin

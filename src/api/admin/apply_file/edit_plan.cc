@@ -85,8 +85,7 @@ class EditPlanner {
     const bool has_left = !edit_.settings.contains(path.text());
     if (!live_.has(at_)) return;
     if (path.section == "keys" && path.setting.empty() && has_left) {
-      plan_.withdrawals.keys.insert(path.name);
-      if (live_.is_enabled(path) == true) plan_.disabled.insert(path.text());
+      withdraw_key(path);
     } else if (path.setting == "lifecycle" && !path.item.empty()) {
       if (has_left) withdraw_rule(path.item);
     } else if (path.setting == "lifecycle") {
@@ -214,6 +213,18 @@ class EditPlanner {
       return true;
     });
     return found;
+  }
+
+  void withdraw_key(const SettingPath& path) {
+    const bool is_enabled = live_.is_enabled(path) == true;
+    if (!live_.identity(path)->is_mirrored()) {
+      plan_.withdrawals.keys.insert(path.name);
+      if (is_enabled) plan_.disabled.insert(path.text());
+    } else if (is_enabled) {
+      note(
+          "it has left the file, but stays enabled, because this standby copies it from its "
+          "source. Disable it there, or run `predastore key disable` after the promotion");
+    }
   }
 
   // When a bucket starts to declare rules, or declares that it has none.

@@ -2,7 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "admin/apply_file/caution.h"
 #include "admin/apply_file/edit_plan.h"
@@ -32,6 +36,136 @@ Error history_error(const Error& error) {
                     "failed to access the record of earlier apply files: " + error.to_string());
 }
 
+// A user or group was renamed through IAM if its entry is new in the file but exists, while another
+// entry has left the file and does not. The new name alone edits nothing, so changes by hand stay.
+class Renames {
+ public:
+  Renames(const ApplyHistory& history, const SeenFile& seen, const SettingPaths& edits,
+          const LiveSettings& live)
+      : history_(history), seen_(seen), edits_(edits), live_(live) {}
+
+  // The edits that the file would have with the former names, under the new ones.
+  SettingPaths find_other_edits(api::Manifest declared) {
+    groups_ = pair_names("groups", declared, &api::Manifest::groups);
+    for (auto& group : declared.groups) restore_name(groups_, group.first);
+    for (auto& user : declared.users) {
+      auto& memberships = user.second.groups;
+      if (!memberships) continue;
+      for (std::string& name : *memberships) restore_name(groups_, name);
+    }
+    users_ = pair_names("users", declared, &api::Manifest::users);
+    if (groups_.empty() && users_.empty()) return edits_;
+    for (auto& user : declared.users) restore_name(users_, user.first);
+    for (auto& key : declared.keys) {
+      auto& owner = key.second.user;
+      if (owner) restore_name(users_, *owner);
+    }
+    for (auto& bucket : declared.buckets) {
+      auto& document = bucket.second.policy;
+      if (document) restore_principals(bucket.first, *document);
+    }
+    const SeenFile former{seen_.node, fingerprints_of(std::move(declared))};
+    SettingPaths others;
+    for (const std::string& text : history_.find_edits(former)) {
+      const std::string path = renamed_path(text);
+      // An unchanged setting may have had the new name before.
+      if (edits_.contains(path) || !seen_.settings.contains(path)) others.insert(path);
+    }
+    return others;
+  }
+
+ private:
+  using FormerNames = std::map<std::string, std::string>;  // by the new name
+
+  static void restore_name(const FormerNames& names, std::string& name) {
+    if (const auto found = names.find(name); found != names.end()) name = found->second;
+  }
+
+  static std::string new_name(const FormerNames& names, const std::string& former) {
+    for (const auto& each : names) {
+      if (each.second == former) return each.first;
+    }
+    return former;
+  }
+
+  // Among several candidates, the most similar entries belong together.
+  template <class Entries>
+  FormerNames pair_names(const std::string& section, const api::Manifest& declared,
+                         Entries api::Manifest::* entries) const {
+    std::vector<std::tuple<std::size_t, std::string, std::string>> candidates;
+    for (const std::string& text : edits_) {
+      const SettingPath former = SettingPath::parse(text);
+      if (former.section != section || !former.setting.empty() || seen_.settings.contains(text))
+        continue;
+      const access::Record* namesake = live_.identity(former);  // names ignore the case
+      for (const auto& entry : declared.*entries) {
+        const SettingPath added{section, entry.first};
+        if (!edits_.contains(added.text()) || !live_.has(added)) continue;
+        if (namesake != nullptr && namesake != live_.identity(added)) continue;
+        api::Manifest alone;
+        (alone.*entries).emplace_back(former.name, entry.second);
+        candidates.emplace_back(count_differences(former, added, std::move(alone)), added.name,
+                                former.name);
+      }
+    }
+    std::ranges::sort(candidates);
+    FormerNames names;
+    std::set<std::string> taken;
+    for (const auto& [differences, added, former] : candidates) {
+      if (!names.contains(added) && taken.insert(former).second) names.emplace(added, former);
+    }
+    return names;
+  }
+
+  // `alone` has only the added entry, under the former name. A group's members count too.
+  std::size_t count_differences(const SettingPath& former, const SettingPath& added,
+                                api::Manifest alone) const {
+    const SeenFile entry{seen_.node, fingerprints_of(std::move(alone)), true};
+    std::size_t count = history_.find_edits(entry).size();
+    for (const std::string& text : edits_) {
+      SettingPath path = SettingPath::parse(text);
+      if (path.entry() == former.text() && !entry.settings.contains(text)) ++count;
+      if (former.section != "groups" || path.setting != "groups" || path.item != former.name)
+        continue;
+      path.item = added.name;
+      if (!edits_.contains(path.text())) ++count;
+    }
+    return count;
+  }
+
+  // A stored principal follows a rename. A name elsewhere in the policy needs the edit.
+  void restore_principals(const std::string& bucket, std::string& document) const {
+    const auto stored = live_.buckets.find(bucket);
+    if (stored == live_.buckets.end()) return;
+    const std::string current = stored->second.grants->current_policy_text(*live_.identities);
+    for (const auto& user : users_) {
+      const std::string added = '/' + user.first + '"';
+      const std::string former = '/' + user.second + '"';
+      if (current.contains(former)) continue;
+      for (std::size_t at = document.find(added); at != std::string::npos;
+           at = document.find(added, at + former.size()))
+        document.replace(at, added.size(), former);
+    }
+  }
+
+  std::string renamed_path(const std::string& text) const {
+    SettingPath path = SettingPath::parse(text);
+    if (path.section == "groups") path.name = new_name(groups_, path.name);
+    if (path.section != "users") return path.text();
+    path.name = new_name(users_, path.name);
+    if (path.setting == "groups" && !seen_.settings.contains(path.text()))
+      path.item = new_name(groups_, path.item);
+    return path.text();
+  }
+
+  const ApplyHistory& history_;
+  const SeenFile& seen_;
+  const SettingPaths& edits_;
+  const LiveSettings& live_;
+  FormerNames groups_;
+  FormerNames users_;
+};
+
 // One attempt to apply a node's file.
 class EditRun {
  public:
@@ -50,12 +184,18 @@ class EditRun {
     if (is_first_) {
       for (const auto& setting : seen_.settings) needed.insert(setting.first);
     } else {
-      needed = edits_ = history.find_edits(seen_);
+      needed = history.find_edits(seen_);
     }
     PREDA_CO_TRY(const LiveSettings live, co_await fetch_live_settings(target_, needed));
     const api::Manifest declared = declarations_of(file_);
-    if (is_first_)
+    if (is_first_) {
       edits_ = history.find_first_edits(seen_, find_cautious_edits(declared, seen_.settings, live));
+    } else {
+      edits_ = Renames{history, seen_, needed, live}.find_other_edits(declared);
+      for (const std::string& path : needed) {
+        if (!edits_.contains(path)) renamed_.insert(path);
+      }
+    }
     plan_ = plan_edit(declared, {seen_.settings, edits_, history.disabled}, live);
     co_return Result<void>{};
   }
@@ -80,6 +220,11 @@ class EditRun {
     if (history.is_outdated(seen_)) {
       history.skip(seen_);
     } else {
+      // These are never uncertain, or a repetition or another node would take them for edits.
+      if (!renamed_.empty()) {
+        history.begin(seen_, renamed_, false);
+        history.finish(seen_, renamed_);
+      }
       history.begin(seen_, edits_, is_first_);
       history.disabled.insert(plan_.disabled.begin(), plan_.disabled.end());
       if (edits_.empty()) history.finish(seen_, edits_);
@@ -142,6 +287,7 @@ class EditRun {
   bool had_no_file_ = false;
   bool is_first_ = false;
   SettingPaths edits_;
+  SettingPaths renamed_;  // differ from the previous file only by a rename
   EditPlan plan_;
 };
 

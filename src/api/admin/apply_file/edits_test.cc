@@ -1,3 +1,4 @@
+#include "access/rules/entities.h"
 #include "admin/access/grants.h"
 #include "admin/access/sso_settings.h"
 #include "admin/apply_file/caution.h"
@@ -44,7 +45,7 @@ TEST_F(ApplyEdits, the_first_start_creates_and_withdraws_and_reports_the_rest) {
   EXPECT_FALSE(is_key_enabled("key") || is_public());
   EXPECT_EQ(differences(file),
             "user app differs from the apply file store.toml of node n1: groups\n"
-            "bucket mail differs from the apply file store.toml of node n1: public, public access, "
+            "bucket mail differs from the apply file store.toml of node n1: public, "
             "lifecycle rule longer, lifecycle rule removed, quota\n");
   change_rule("set", "shorter", {.expire_days = 3});
   for (const char* node : {"n1", "n2"}) EXPECT_TRUE(sees(node, file).changes.empty());
@@ -67,6 +68,65 @@ TEST_F(ApplyEdits, a_new_node_with_an_unknown_file_neither_reverts_nor_hides_an_
 TEST_F(ApplyEdits, reverting_the_new_name_of_a_rule_runs_the_rule_again) {
   for (const char* id : {"trim", "renamed", "trim"}) sees("n1", mail_file(trim_rule("a/", 30, id)));
   EXPECT_EQ(rule("trim") + rule("renamed"), "a/ 30 ona/ 30 off");
+}
+
+class ApplyRenames : public ApplyFileFixture {
+ protected:
+  // As IAM's UpdateUser and UpdateGroup.
+  void rename_entity(const SettingPath& entry, const std::string& name) {
+    const LiveSettings now = live();
+    access::Entity entity = now.identity(entry)->entity();
+    entity.set_name(name);
+    ASSERT_TRUE(change([&entity](access::Transaction& transaction) -> Result<void> {
+      PREDA_CHECK(access::save_entity(transaction, entity));
+      return {};
+    }));
+  }
+};
+
+TEST_F(ApplyRenames, keep_the_changes_by_hand_and_apply_the_other_edits) {
+  const auto file = [](const char* first, const char* second, const char* groups) {
+    return fmt::format(
+        R"({{"groups": {{"a": {{}}, "b": {{}}, "c": {{}}, "d": {{}}}}, "users": {{)"
+        R"("{}": {{"groups": [{}]}}, "{}": {{"groups": ["d"], "requests_per_second": 5}}}}}})",
+        first, groups, second);
+  };
+  for (const char* node : {"n1", "n2"}) sees(node, file("app", "web", R"("a", "b")"));
+  by_hand(R"({"users": {"app": {"groups": ["b"]}, "web": {"groups": []}}})");
+  rename_entity({"users", "app"}, "shop");
+  rename_entity({"users", "web"}, "blog");
+  for (const char* node : {"n1", "n2", "n1"}) {
+    sees(node, file("shop", "blog", R"("a", "c")"));
+    EXPECT_EQ(groups_of("shop") + '|' + groups_of("blog"), "c|");
+  }
+  EXPECT_FALSE(run(fetch_history(&meta_.service(), soon()))->history.has_unfinished_edit());
+}
+
+TEST_F(ApplyRenames, return_no_member_to_a_group) {
+  const auto file = [](const char* first, const char* second) {
+    return fmt::format(R"({{"groups": {{"{0}": {{}}, "{1}": {{}}}}, "users": {{)"
+                       R"("app": {{"groups": ["{0}"]}}, "web": {{"groups": ["{1}"]}}}}}})",
+                       first, second);
+  };
+  sees("n1", file("a", "b"));
+  by_hand(R"({"users": {"app": {"groups": []}}})");
+  rename_entity({"groups", "a"}, "y");
+  rename_entity({"groups", "b"}, "x");
+  EXPECT_TRUE(sees("n1", file("y", "x")).changes.empty());
+  EXPECT_EQ(groups_of("app") + '|' + groups_of("web"), "|x");
+}
+
+TEST_F(ApplyEdits, a_standby_reports_that_a_key_of_its_source_stays_enabled) {
+  sees("n1", R"({"users": {"app": {}},
+      "keys": {"key": {"user": "app", "secret_access_key": "app-secret"}}})");
+  ASSERT_TRUE(change([](access::Transaction& transaction) -> Result<void> {
+    access::pb::AccessRecord stored = access::get_key(transaction.state(), "key").value()->stored;
+    stored.mutable_key()->set_is_mirrored(true);
+    PREDA_CHECK(transaction.put(std::move(stored)));
+    return {};
+  }));
+  EXPECT_TRUE(encode_json(sees("n1", R"({"users": {"app": {}}})")).contains("after the promotion"));
+  EXPECT_TRUE(is_key_enabled("key"));
 }
 
 TEST_F(ApplyEdits, an_edit_keeps_a_rule_that_was_created_by_hand) {

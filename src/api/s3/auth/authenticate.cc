@@ -382,7 +382,9 @@ struct Authenticator::Impl {
       co_return refuse(
           AuthErrorKind::AccessDenied,
           "Personal keys and links work only for a limited time after their owner's last "
-          "sign-in. The owner must sign in to the console again with single sign-on.");
+          "sign-in. The owner must sign in to the console again with single sign-on, unless "
+          "the identity provider has changed. In that case, ask an administrator to run "
+          "`predastore sso show`.");
     if (found->status == Status::invalid_token)
       co_return refuse(AuthErrorKind::InvalidToken,
                        "The provided token is malformed or otherwise invalid.");
