@@ -4,6 +4,7 @@ import pathlib
 import pty
 import select
 import subprocess
+import termios
 import unittest
 from typing import Any
 
@@ -53,8 +54,10 @@ class SecretTerminal:
         for descriptor in (self.keyboard, terminal):
             test.addCleanup(os.close, descriptor)
         streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
-        self.process = subprocess.Popen([BINARY, "secret", *map(str, words)], env=environment({}),
-                                        start_new_session=True, **streams)
+        # Ctrl-C needs a controlling terminal, and a background job inherits an ignored SIGINT.
+        command = ["setsid", "--ctty", "env", "--default-signal=INT", BINARY, "secret"]
+        self.process = subprocess.Popen([*command, *map(str, words)], env=environment({}),
+                                        **streams)
         test.addCleanup(kill, self.process)
         self.shown = b""
 
@@ -64,6 +67,9 @@ class SecretTerminal:
             assert select.select([self.keyboard], [], [], 120)[0], self.shown
             self.shown += os.read(self.keyboard, 4096)
         return self.shown.decode()
+
+    def has_echo(self) -> bool:
+        return bool(termios.tcgetattr(self.keyboard)[3] & termios.ECHO)
 
     def finish(self, reply: str) -> int:
         os.write(self.keyboard, f"{reply}\n".encode())

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import unittest
 from unittest import mock
@@ -192,7 +193,8 @@ class OneDisk(OneServerTest):
         self.assertIn("a snapshot has brought it back", enter_secret(self.run_admin, new).stderr)
 
     def test_a_variable_encrypts_all_key_files_until_the_operator_decrypts_them(self):
-        first = confirm_secret(self.run_admin, self.secret)
+        confirm_secret(self.run_admin, self.secret)
+        first = {"PREDASTORE_RECOVERY_SECRET": self.secret.read_text()}
         with (self.home / "drive.key").open("rb") as old_blocks:
             self.start(**first)
             self.wait_for("all keys are encrypted", lambda: is_encrypted(self.home))
@@ -202,7 +204,8 @@ class OneDisk(OneServerTest):
         self.assertIn("PREDASTORE_RECOVERY_SECRET", self.execute(self.server.args, ROOT_KEY).stderr)
 
         self.start(**first)
-        second = confirm_secret(self.run_admin, self.base / "second", "--replace")
+        confirm_secret(self.run_admin, self.base / "second", "--replace")
+        second = {"PREDASTORE_RECOVERY_SECRET": (self.base / "second").read_text()}
         self.start(**first)
         self.wait_for_problem("runs with a replaced", code="recovery_incomplete")
         self.start(**second)
@@ -214,6 +217,41 @@ class OneDisk(OneServerTest):
         self.wait_for_codes("keyring_on_drive")
         self.start()
         self.ledger.verify(self.s3)
+
+    def test_the_file_of_the_variable_causes_a_warning_while_it_is_on_a_disk_of_the_node(self):
+        self.cli("secret", "create", self.secret)
+        self.start(**{VARIABLE: self.secret})
+        done = enter_secret(self.run_admin, self.secret.read_text())
+        self.assertEqual(done.returncode, 0, done)
+        self.assertRegex(done.stderr, f"{VARIABLE} of node .* is {self.secret}, .*move the file")
+        self.wait_for_codes("secret_on_node")
+
+        elsewhere = os.memfd_create("secret")
+        self.addCleanup(os.close, elsewhere)
+        os.write(elsewhere, self.secret.read_bytes())
+        self.start(**{VARIABLE: f"/proc/{os.getpid()}/fd/{elsewhere}"})
+        self.wait_for_codes()
+
+    def test_ctrl_c_ends_the_prompt_and_restores_the_terminal(self):
+        for verb in ("create", "confirm"):
+            terminal = SecretTerminal(self, verb, "--config", self.config)
+            terminal.expect("Recovery secret: ")
+            self.assertFalse(terminal.has_echo())
+            self.assertEqual(terminal.finish("\x03"), -signal.SIGINT)  # 130 in a shell
+            self.assertTrue(terminal.has_echo())
+
+    def test_a_file_in_utf_16_is_named_as_such(self):
+        self.secret.write_text(self.cli("secret", "create").stdout, encoding="utf-16")
+        self.assertIn("save it as UTF-8", self.run_admin("secret", "confirm", self.secret).stderr)
+
+    def test_a_vanished_file_is_no_known_copy(self):
+        self.cli("secret", "create", self.secret)
+        self.cli("secret", "confirm", self.secret)
+        self.secret.unlink()
+        self.start()
+        problem = self.wait_for_problem(str(self.secret), code="recovery_secret")
+        self.assertIn("may be lost", problem)
+        self.assertNotIn("only known copy", problem)
 
     def secret_count(self):
         text = self.copy.with_name("drive.key").read_text()

@@ -12,6 +12,7 @@
 
 #include "admin/api/kms.h"
 #include "admin/api/recovery_secret.h"
+#include "admin/api/status.h"
 #include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/cluster/cluster_command.h"
@@ -264,6 +265,19 @@ void warn_of_shares(const api::RecoverySecret& state) {
                node, describe_shares(node));
 }
 
+// Only the node knows the file from which it has read the secret. If this request fails, `status`
+// reports that file later.
+void warn_of_startup_file(const node::Config& config) {
+  ProductionHost host{1};
+  const auto answer = call_admin(host, config, api::kGetStatus);
+  if (!answer) return;
+  const auto status = decode_response<api::Status>(answer->body);
+  for (const auto& problem : status.problems) {
+    if (problem.code == "secret_on_node")
+      fmt::print(stderr, "warning: {}. {}\n", problem.text, problem.next_step);
+  }
+}
+
 int confirm_secret(const ClusterChoice& cluster, const SecretOptions& options) {
   PREDA_TRY_EXIT(kExitFailed, const auto text, load_secret_text(options.file));
   PREDA_TRY_EXIT(kExitFailed, const auto key, crypto::RecoveryKey::parse(text.reveal()));
@@ -287,6 +301,7 @@ int confirm_secret(const ClusterChoice& cluster, const SecretOptions& options) {
     return report_local_secret(cluster, reply.body, request);
   reply = call_cluster(cluster, api::kConfirmSecret, {}, request);
   if (reply.exit_code != kExitOk) return reply.exit_code;
+  if (request.local_file) warn_of_startup_file(config);
   if (request.local_file && is_new) return report_local_secret(cluster, reply.body, request);
 
   PREDA_TRY_EXIT(kExitFailed, kit, kit_of_response(reply.body));
@@ -309,6 +324,7 @@ int confirm_secret(const ClusterChoice& cluster, const SecretOptions& options) {
     if (!was_saved) print_consequences(config, reply.body, key.public_key());
   }
   warn_of_shares(reply.body);
+  warn_of_startup_file(config);
   if (const auto file = find_local_file(config, options.file))
     fmt::print(stderr, "note: {} is on a disk of this node. Delete it if you have another copy.\n",
                printable(*file));

@@ -4,11 +4,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
+#include <system_error>
 
 #include "admin/api/recovery_secret.h"
 #include "base/text.h"
 #include "drives/node_saver.h"
+#include "env/blocking.h"
+#include "env/disk_identity.h"
 #include "kms/recovery/kit_keeper.h"
 #include "meta/settings.h"
 
@@ -37,6 +41,15 @@ constexpr cluster::Advice kLocalSecretAdvice{
     "Save the secret away from the nodes, enter that copy, and delete the file. If the file is "
     "lost, run `predastore secret create --replace`.",
     "secret confirm"};
+constexpr cluster::Advice kVanishedSecretAdvice{
+    "recovery_secret",
+    "If you still have that secret, save it away from the nodes, and enter it in `predastore "
+    "secret confirm`. Otherwise replace it.",
+    "secret create --replace"};
+constexpr cluster::Advice kSecretOnNodeAdvice{
+    "secret_on_node",
+    "Make sure that you have a copy of the secret away from the nodes. Then move the file off the "
+    "disks of the node's drives and configuration, and restart the node with the new path."};
 constexpr cluster::Advice kDeclinedSecretAdvice{
     "recovery_secret",
     "Save the new secret away from the nodes, enter that copy, and delete the file. To keep the "
@@ -212,6 +225,64 @@ void warn_of_nodes(const SecretParts& parts, const kms::RecoveryRecord& record,
                     config.node_name));
 }
 
+// The file of the variable, if it shares a disk with one of `paths`. Otherwise empty. Blocks.
+std::string find_secret_among(const std::string& named, const std::vector<std::string>& paths) {
+  // As for every variable, a relative path may be the name of a Docker secret.
+  const std::filesystem::path mounted = std::filesystem::path{"/run/secrets"} / named;
+  std::error_code error;
+  const std::string file = std::filesystem::exists(mounted, error) ? mounted.string() : named;
+  const std::uint64_t disk = identify_disk(file).disk;
+  for (const std::string& path : paths) {
+    if (disk != 0 && identify_disk(path).disk == disk) return drives::absolute_path(file);
+  }
+  return {};
+}
+
+// No confirmation ends this warning, because the file is the risk.
+Task<void> warn_of_startup_file(const Host* host, FeatureHealth* health) {
+  const std::string variable = fmt::format("{}_FILE", crypto::kRecoverySecretVariable);
+  const char* const value = std::getenv(variable.c_str());
+  const std::string named{value != nullptr ? value : ""};
+  if (named.empty()) co_return;
+  const node::Config& config = host->options.config;
+  std::vector<std::string> paths{config.path, config.data_dir};
+  for (const shard::DriveInfo& drive : host->drives.drives()) {
+    if (drive.state != shard::DriveState::failed) paths.push_back(drive.directory);
+  }
+  auto search = [named, paths] { return find_secret_among(named, paths); };
+  const std::string file = co_await run_blocking(host->env.blocking, std::move(search));
+  if (file.empty()) co_return;
+  health->add_warning(
+      kSecretOnNodeAdvice,
+      fmt::format("{} of node {} is {}, on a disk of that node. A thief of that disk gets the "
+                  "recovery secret, and its failure destroys that copy",
+                  variable, config.node_name, file),
+      {.node = config.node_name});
+}
+
+// The only known copy of a secret is `file`. It may also be on another node, or hidden from this
+// process, so its absence proves nothing.
+Task<void> warn_of_local_secret(const Host* host, std::string file, const cluster::Advice* advice,
+                                std::string consequence, FeatureHealth* health) {
+  auto check = [file] {
+    std::error_code error;
+    return !std::filesystem::exists(file, error) && !error;
+  };
+  const bool is_missing = co_await run_blocking(host->env.blocking, std::move(check));
+  if (is_missing) {
+    health->add_warning(
+        kVanishedSecretAdvice,
+        fmt::format("the recovery secret from {} may be lost: node {} does not find that file, and "
+                    "no saved copy is confirmed. {}",
+                    file, host->options.config.node_name, consequence));
+    co_return;
+  }
+  health->add_warning(
+      *advice,
+      fmt::format("the only known copy of the recovery secret is {}, on a node's own disk. {}",
+                  file, consequence));
+}
+
 Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Instant deadline) {
   FeatureHealth health;
   if (!reports_recovery_secret(parts->host, parts->shared)) co_return health;
@@ -219,14 +290,13 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
   PREDA_CO_TRY(const kms::RecoveryKit kit, co_await keeper.fetch_kit(deadline));
   PREDA_CO_TRY(const auto declined,
                co_await kDeclinedSecret.get(parts->host.meta, deadline, declined_id(kit)));
+  co_await warn_of_startup_file(&parts->host, &health);
   if (!kit.is_secret_saved()) {
     if (const auto file = kit.exists() ? kit.record.local_file : declined) {
-      health.add_warning(
-          kLocalSecretAdvice,
-          fmt::format("the only known copy of the recovery secret is {}, on a node's own disk. "
-                      "The drives therefore keep their copy of the keys, and stolen drives can "
-                      "reveal them{}",
-                      *file, kit.exists() ? "" : ". Backups lack the keys"));
+      std::string consequence =
+          "The drives therefore keep their copy of the keys, and stolen drives can reveal them";
+      if (!kit.exists()) consequence += ". Backups lack the keys";
+      co_await warn_of_local_secret(&parts->host, *file, &kLocalSecretAdvice, consequence, &health);
     } else if (parts->host.options.config.startup.recovery_public_key.empty()) {
       health.add_warning(
           kCreateSecretAdvice,
@@ -238,12 +308,11 @@ Task<Result<FeatureHealth>> check_recovery_secret(const SecretParts* parts, Inst
     }
     co_return health;
   }
-  if (declined)
-    health.add_warning(
-        kDeclinedSecretAdvice,
-        fmt::format("the recovery secret was NOT replaced, because the only known copy of the new "
-                    "secret is {}, on a node's own disk",
-                    *declined));
+  if (declined) {
+    const std::string consequence = "The previous secret was therefore NOT replaced by this one";
+    co_await warn_of_local_secret(&parts->host, *declined, &kDeclinedSecretAdvice, consequence,
+                                  &health);
+  }
   PREDA_CO_TRY(const auto unproven, co_await kUnprovenSecret.get(parts->host.meta, deadline));
   if (unproven == kit.record.public_key)
     health.add_warning(
