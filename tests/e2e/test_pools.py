@@ -8,6 +8,7 @@ import test_peers
 from declared_server import kill, s3_client
 from harness import Ledger, Pattern
 from lost_metadata import lose_metadata, restore_cluster, run_restore, wait_for_recovery_point
+from observe import only_a_drive_may_fail
 from pool_fixtures import FAST_EPOCHS, PooledCluster, PooledMachineTest, label_of, wait_for_pools
 
 GROWTH_MARK = slice(24, 32)  # in a members file
@@ -110,7 +111,7 @@ class OneMachine(PooledMachineTest):
         self.start("ssd2", "ssd3", PREDASTORE_POOLS="ssd,hdd=hdd{1...3}")
         self.s3.put_object(Bucket="data", Key="first", Body=bytes(300_000))
         wait_for_pools(self, ssd=3, hdd=3)
-        self.wait_for_status_text("any 1 drive")
+        self.wait_for_status(only_a_drive_may_fail)
         objects = Objects(self, self.s3, "ssd", "hdd")
         objects.check("at first")
         self.stop()

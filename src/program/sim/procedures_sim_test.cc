@@ -178,7 +178,7 @@ TEST_F(ProceduresSim, a_join_survives_a_power_cut_at_each_operation) {
     EXPECT_EQ(text("node.pem") + text("node.key"), own.cert_pem + own.key_pem);
     EXPECT_EQ(config().node_id, token.node.id);
     EXPECT_TRUE(registry.is_revoked);
-    registry.record.machine.clear();
+    registry.record = TokenRegistry{}.record;
     registry.is_revoked = false;
   });
 }

@@ -32,7 +32,7 @@ class SettingInheritance : public ::testing::Test {
     for (const auto& [id, config] : running)
       reports[id].values = comparable_settings(config, record_.values_of(id));
     std::vector<std::string> texts;
-    for (const cluster::Problem& finding : judge_settings(record_, reports))
+    for (const cluster::Problem& finding : judge_settings(record_, reports).problems)
       texts.push_back(finding.text);
     return texts;
   }
@@ -121,7 +121,7 @@ TEST_F(SettingInheritance, the_stored_form_is_stable) {
 TEST_F(SettingInheritance, a_node_that_has_not_read_the_settings_degrades_the_cluster) {
   SettingsReports reports;
   reports["b"].is_pending = true;
-  const auto pending = judge_settings(record_, reports);
+  const auto pending = judge_settings(record_, reports).problems;
   ASSERT_EQ(pending.size(), 1U);
   EXPECT_FALSE(pending[0].is_warning());
 }
