@@ -205,7 +205,9 @@ Task<Result<void>> DriveBalance::move_all(Pass* pass) {
     if (is_stopping()) co_return Result<void>{};
     if (page.shards.size() < options_.page_size) break;
     done.cursor = shard_cursor(*after);
-    done.counts = {pass->moved, pass->waiting + pass->failed, pass->homeless, pass->homeless_bytes};
+    // A resumed pass must not take the drive for stuck if it has skipped unrepaired chunks.
+    const std::size_t retries = pass->waiting + pass->failed + (pass->has_damage ? 1U : 0U);
+    done.counts = {pass->moved, retries, pass->homeless, pass->homeless_bytes};
     co_await position.save(done);
   }
   co_return co_await position.clear();
