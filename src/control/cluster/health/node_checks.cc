@@ -26,8 +26,7 @@ constexpr Advice kNodeDownBesideSpare{
     "Start the node on its machine, and read `journalctl -u predastore` if that fails. If the disk "
     "of its data directory has failed, first stop the service and mount an empty disk there. If "
     "the machine is lost, run `predastore node replace {0} --with NEW_NODE --dead` with the name "
-    "of "
-    "a spare node.",
+    "of a spare node.",
     "start predastore", false, "systemctl"};
 constexpr Advice kRebuiltNodeDown{
     "node_down",
