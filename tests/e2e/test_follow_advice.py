@@ -211,7 +211,8 @@ class HomeServer(Layout):
         for point in HARD_DISKS[:2]:
             self.first.disks[point].break_down()
         self.expect_loss("A drive has failed", "drive_(failed|lost) n1", "first-plain",
-                         [self.first], "the disk is broken", "the disk is destroyed")
+                         [self.first], "the disk is broken", "the disk is destroyed",
+                         "they are permanently lost")
 
     def test_a_dead_node(self) -> None:
         self.set_up()

@@ -56,7 +56,7 @@ class Vault(KeyTest):
         self.cli("kms", "rotate", "--provider", "keyring")
         self.assert_rejected("pass --force", "kms", "retire", "default", "1", "--yes")
         self.cli("kms", "retire", "default", "1", "--yes", "--force")
-        self.wait_for_status(readable=True)
+        self.wait_for_status(state="healthy", readable=False)
         self.vault.versions[:] = versions
         self.wait_for("the object returns", lambda: self.get() == 200)
 

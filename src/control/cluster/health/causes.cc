@@ -84,6 +84,7 @@ bool follows_new_drive(const Case& it) {
 bool follows_full_pool(const Case& it) {
   return it.is_filled_drive() && it.is_in(it.cause.subject.pool.value_or(Pool{}));
 }
+bool follows_lost_data(const Case& it) { return it.is({"data_unavailable"}); }
 bool follows_old_release(const Case& it) { return it.is({"node_down"}) && it.is_on_node(); }
 
 struct Rule {
@@ -99,6 +100,7 @@ constexpr auto kRules = std::to_array<Rule>({{"node_outdated", follows_old_relea
                                              {"drive_failed", follows_failed_drive},
                                              {"no_quorum", follows_missing_metadata},
                                              {"drive_rebuilding", follows_new_drive},
+                                             {"data_damaged", follows_lost_data},
                                              {"no_space", follows_full_pool}});
 
 // The index of each problem's first cause; its own if it has none.
