@@ -96,7 +96,7 @@ class ThreeNodes(Exchanges, JoinedClusterTest):
         )
         data = self.cluster.base / "old-data"
         shutil.copytree(earlier[2][0], data / "drives/0")
-        for path, advice in (data, f"the drive {data}/drives/0"), (earlier[3][0], "on that node"):
+        for path, advice in (data, f"the drive {data}/drives/0"), (earlier[3][0], "to node n3"):
             self.assertIn(advice, self.cluster.run_admin("drive", "add", path, "--node=n2").stderr)
         self.add_as_advised(earlier)
         self.expect_all_data(earlier)

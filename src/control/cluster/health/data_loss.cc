@@ -138,8 +138,8 @@ LossEvidence loss_evidence(const ClusterReport& report) {
 LossStep next_step(const LossEvidence& evidence) {
   if (evidence.is_node_down) return LossStep::start_nodes;
   if (evidence.is_drive_offline) return LossStep::mount_drives;
-  if (evidence.is_repair_paused) return LossStep::resume_repair;
   if (evidence.may_have_earlier_drive) return LossStep::add_earlier_drive;
+  if (evidence.is_repair_paused) return LossStep::resume_repair;
   return evidence.is_confirmed ? LossStep::delete_objects : LossStep::wait;
 }
 
