@@ -90,6 +90,8 @@ endif()
 if(PREDASTORE_STATIC AND NOT is_instrumented)
   predastore_find_library(rocksdb rocksdb/db.h librocksdb-dev librocksdb.a)
   target_link_libraries(library::rocksdb INTERFACE bz2 lz4 snappy uring z zstd)
+  # conda-forge's archive names this function, but never calls it. Where a newer libstdc++ is installed, the program would require it.
+  target_link_options(library::rocksdb INTERFACE LINKER:--defsym=_ZSt21ios_base_library_initv=0)
 else()
   predastore_find_library(rocksdb rocksdb/db.h librocksdb-dev rocksdb)
 endif()

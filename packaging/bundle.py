@@ -91,6 +91,20 @@ def owning_packages(libraries: list[Path]) -> list[str]:
     return list(owners.values())
 
 
+def debian_runtime(library: Path, program: Path) -> Path:
+    """A newer GCC can redirect the link libstdc++.so.6 to a file whose licence is unknown."""
+    package = output("dpkg-query", "--search", library).partition(": ")[0]
+    listed = output("dpkg-query", "--listfiles", package)
+    file = Path(re.findall(r"(?m)^/.*/libstdc\+\+\.so\.6\.[\d.]+$", listed)[0])
+    needed, provided = ({*re.findall(r"Name: ((?:GLIBCXX|CXXABI)_[\d.]+)",
+                                     output("readelf", "--version-info", each))}
+                        for each in (program, file))
+    if missing := needed - provided:
+        sys.exit(f"bundle: {program.name} needs {min(missing)}, which Debian's {file} lacks. "
+                 "Build it with clang 19.")
+    return file
+
+
 def debian_components(packages: list[str]) -> set[Component]:
     rows = output("dpkg-query", "--show", "--showformat",
                   "${Package}\t${Version}\t${source:Package}\t${source:Version}\n", *packages)
@@ -256,14 +270,16 @@ def main() -> None:
 
     directory = options.tree / "lib/predastore"
     directory.mkdir(parents=True)
-    for library in bundled:
-        shutil.copyfile(library, directory / library.name)
+    sources = [debian_runtime(library, program) if library == system / "libstdc++.so.6" else library
+               for library in bundled]
+    for library, source in zip(bundled, sources, strict=True):
+        shutil.copyfile(source, directory / library.name)
     output(f"{options.triplet}-strip", "--strip-unneeded", "--remove-section=.comment", program,
            *(directory / name for name in {*RUNTIME_PACKAGES, *replaced}))
     # Unlike RUNPATH, RPATH also applies to indirect dependencies.
     output("patchelf", "--force-rpath", "--set-rpath", options.rpath, program)
 
-    packages = owning_packages([lib for lib in bundled if lib.parent == system])
+    packages = owning_packages([lib for lib in sources if lib.parent == system])
     if options.root:
         add_system_files(options.root, program, glibc)
         packages += ["libc6", "ca-certificates"]
