@@ -1,4 +1,6 @@
 """Checks out and compiles a commit from 0.7.0 on, once, below build/upgrade_check."""
+import platform
+import shutil
 import subprocess
 import sys
 
@@ -40,9 +42,12 @@ def build(commit):
 
 
 def package(commit, directory):
-    """Returns the path of the commit's Debian package."""
+    """Returns the path of the commit's Debian package, which is portable like a release if
+    possible: the native build of 0.7.0 fails where a newer GCC has replaced libstdc++."""
+    is_debian_12 = platform.freedesktop_os_release().get("VERSION_ID") == "12"
+    options = [] if is_debian_12 and shutil.which("micromamba") else ["--native"]
     subprocess.run([checkout(commit) / "scripts/package", "--build", build(commit).parent,
-                    "--out", directory, "--fast", "--native"], check=True, stdout=sys.stderr)
+                    "--out", directory, "--fast", *options], check=True, stdout=sys.stderr)
     return next(directory.glob("*.deb"))
 
 
