@@ -73,7 +73,7 @@ class HiddenPrompt {
     show("\n");
   }
 
-  static void end_process(int number) {
+  [[noreturn]] static void end_process(int number) {
     restore();
     std::signal(number, SIG_DFL);
     std::raise(number);
