@@ -1,7 +1,7 @@
 #include "admin/apply_file/history.h"
 #include "base/assert.h"
 
-// Whatever decodes can be edited, and is stored again without loss.
+// A decoded history accepts an edit, and round-trips through its encoding.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore::admin;
   const std::string stored{reinterpret_cast<const char*>(data), size};
