@@ -125,7 +125,10 @@ class Download {
   void begin_part(const Window& window);
   // Before the last bytes of what is verified are sent.
   Task<Result<void>> verify_bytes(const Window& window, const Segments& bytes);
-  static Task<void> fetch(ChunkedObjectStore& store, std::shared_ptr<Window> window);
+  bool is_path_fast() const { return has_written_ && !read_ahead_.is_path_slow(); }
+  // Waits for `queue_bytes` of the budget `get_unproven`, before the fetch's timeout starts.
+  static Task<void> fetch(ChunkedObjectStore& store, std::shared_ptr<Window> window,
+                          std::uint64_t queue_bytes);
   Task<Result<Segments>> again(Window& window);
 
   ChunkedObjectStore& store_;

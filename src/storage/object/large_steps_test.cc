@@ -77,8 +77,8 @@ struct StepStore : testing::TestStore {
     const auto stored = co_await store.put(std::move(request));
     EXPECT_TRUE(stored);
   }
-  Task<void> download(StepClient* client) {
-    const auto reader = co_await store.get("bucket", "key");
+  Task<void> download(StepClient* client, std::string key = "key") {
+    const auto reader = co_await store.get("bucket", key);
     const ByteRange range{0, content.size() - 1};
     const auto sent = co_await (*reader)->send(range, *client);
     EXPECT_EQ(sent.has_value(), !client->hangs_up);
@@ -217,6 +217,18 @@ TEST(DownloadSteps, only_a_fast_path_reads_more_ahead_than_the_reserve) {
     EXPECT_EQ(test.store.get_bytes_in_use() > 64 * kMebi, distance == 2ms);
     EXPECT_TRUE(test.cluster.run(test.transfers.join()));
   }
+}
+
+TEST(DownloadSteps, a_large_budget_queues_no_more_fetches_on_a_slow_path) {
+  constexpr int kDownloads = 8;
+  StepStore test{kMebi, {.get_unproven_bytes = 3 * kMebi}};  // two windows with their parity
+  for (int i = 0; i < kDownloads; ++i) ASSERT_TRUE(test.put(std::to_string(i), test.new_client()));
+  for (std::uint64_t i = 1; i <= 3; ++i) test.cluster.node(i).faults.delay = 200ms;
+  for (int i = 0; i < kDownloads; ++i)
+    test.transfers.spawn(test.download(&test.new_client(), std::to_string(i)));
+  test.cluster.run(sleep_for(test.cluster.clock(), 10ms));
+  EXPECT_EQ(test.fetch_count(), 2U * 2);
+  EXPECT_TRUE(test.cluster.run(test.transfers.join()));
 }
 
 TEST(DownloadSteps, a_hundred_downloads_that_stall_in_large_windows_do_not_starve_another) {

@@ -18,6 +18,8 @@ struct ObjectOptions {
   std::uint64_t put_budget_bytes = 256 * 1024 * 1024;
   std::uint64_t get_reserve_bytes = 128 * 1024 * 1024;  // one window for each download
   std::uint64_t get_ahead_bytes = 128 * 1024 * 1024;    // what downloads read ahead of that
+  // The part of both that may be in flight for downloads whose path has not proved fast.
+  std::uint64_t get_unproven_bytes = std::uint64_t{64} << 20U;
   Duration budget_timeout = 20s;
   Duration admission_timeout = 2s;
   std::size_t admission_waiting_max = 64;

@@ -21,14 +21,16 @@ TransferMemory::Counts::Counts(const ObjectOptions& options,
       put_batches(options.put_budget_bytes / 4, divisor),
       put_kept(options.put_budget_bytes / 4, divisor),
       get_reserve(options.get_reserve_bytes, divisor),
-      get_ahead(options.get_ahead_bytes, divisor) {}
+      get_ahead(options.get_ahead_bytes, divisor),
+      get_unproven(options.get_unproven_bytes, divisor) {}
 
 TransferMemory::OfPool::OfPool(Environment env, Counts& counts, MemoryBudget::Patience patience)
     : put(env, counts.put, patience),
       put_batches(env, counts.put_batches, patience),
       put_kept(env, counts.put_kept, patience),
       get_reserve(env, counts.get_reserve, download_patience(patience.under_way)),
-      get_ahead(env, counts.get_ahead, patience) {}
+      get_ahead(env, counts.get_ahead, patience),
+      get_unproven(env, counts.get_unproven, download_patience(patience.under_way)) {}
 
 TransferMemory::Shared::Shared(const ObjectOptions& options) {
   while (slots_.size() < kPoolsMax)

@@ -25,6 +25,7 @@ class TransferMemory {
     MemoryBudget::Shared put_kept;
     MemoryBudget::Shared get_reserve;
     MemoryBudget::Shared get_ahead;
+    MemoryBudget::Shared get_unproven;
   };
   struct OfPool {
     OfPool(Environment env, Counts& counts, MemoryBudget::Patience patience);
@@ -33,6 +34,7 @@ class TransferMemory {
     MemoryBudget put_kept;     // the part that chunk::OverflowWriter may use
     MemoryBudget get_reserve;
     MemoryBudget get_ahead;
+    MemoryBudget get_unproven;  // the part of these two that is in flight on slow or new paths
   };
 
   // Of all loops.

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint32_t kLoopsReadAtHome = 4;
 
 // Larger windows need less CPU time, but only a large machine has the memory for many of them.
-// The reserve does not grow with it, because it bounds the fetches that queue on a slow link.
+// Large windows use the read-ahead budget, so only that part of the default grows with the machine.
 void set_download_memory(object::ObjectOptions& options, std::uint64_t configured_bytes,
                          std::uint64_t memory_limit_bytes) {
   constexpr std::uint64_t kMinBytes = std::uint64_t{64} << 20U;
