@@ -40,7 +40,7 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linter, the selection of jobs and the upgrade tests need earlier commits
           persist-credentials: false
@@ -48,19 +48,19 @@ jobs:
         with:
           micromamba-version: 2.9.0-0
           init-shell: none
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: tests/porcupine/go.mod
           cache: false
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .node-version
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
       - run: .github/install_maven
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         with:
           path: /var/cache/ccache
           key: ccache-${{ github.sha }}
@@ -79,12 +79,12 @@ jobs:
         run: scripts/soak --since 72h long/container long/kubernetes long/new_debian long/other_packages long/workflow
       # actions/cache would discard the compiled files if a test fails.
       - if: ${{ !cancelled() && !inputs.soak_part && !inputs.platforms }}
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v6
         with:
           path: /var/cache/ccache
           key: ccache-${{ github.sha }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-logs-${{ job.container.id }}
           path: build/jobs/**/*log
