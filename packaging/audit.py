@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Reject outdated components of a release, and archive the sources that their licences require.
 
+`libraries` needs only a configured build tree, and `components` needs the finished packages.
 It reads Debian's current indexes into a temporary directory, so it needs no root.
 """
 import argparse
@@ -153,29 +154,51 @@ def write_archive(file: Path, sources: list[Source], apt: list[str], work: Path)
            "--group=0", "--directory", work, tree.name)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("sboms", nargs="+", type=Path, metavar="SBOM")
-    parser.add_argument("--libraries", type=Path, required=True, help="the build's libraries.json")
-    parser.add_argument("--out", type=Path, required=True, help="the archive to create")
-    parser.add_argument("--sources-list", type=Path, help="replaces the system's Debian mirrors")
-    options = parser.parse_args()
-    sources = sorted({source for sbom in options.sboms for source in read_sources(sbom)})
-    mirrors = options.sources_list.read_text() if options.sources_list else system_sources_list()
-    with tempfile.TemporaryDirectory() as directory:
-        work = Path(directory)
-        apt = fetch_indexes(mirrors, work)
-        problems = [
-            *unpinned(options.libraries),
-            *outdated_ngtcp2(options.libraries, mirrors, work / "testing"),
-            *(f"the licence of {each.name} is unknown. Add it to packaging/licences/spdx.toml."
+def reject(problems: list[str]) -> None:
+    if problems:
+        sys.exit("\n".join(f"audit: {problem}" for problem in problems))
+
+
+def audit_libraries(manifest: Path, is_tagged: bool, mirrors: str, work: Path) -> None:
+    if not manifest.is_file():
+        sys.exit(f"audit: {manifest} not found. Name a build tree of this version.")
+    reject(list(unpinned(manifest)))
+    outdated = list(outdated_ngtcp2(manifest, mirrors, work))
+    if not is_tagged:
+        reject(outdated)
+    # ngtcp2 has a release every month, which can appear between a rehearsal and the tag.
+    for problem in outdated:
+        print(f"audit: warning: {problem} The tagged release continues.", file=sys.stderr)
+
+
+def audit_components(sboms: list[Path], archive: Path, mirrors: str, work: Path) -> None:
+    sources = sorted({source for sbom in sboms for source in read_sources(sbom)})
+    apt = fetch_indexes(mirrors, work)
+    reject([*(f"the licence of {each.name} is unknown. Add it to packaging/licences/spdx.toml."
               for each in sources if not each.spdx),
             *outdated_in_debian([each for each in sources if each.kind == "deb"], apt),
-            *outdated_in_conda([each for each in sources if each.kind == "conda"], work)]
-        if problems:
-            sys.exit("\n".join(f"audit: {problem}" for problem in problems))
-        copyleft = [each for each in sources if re.search("GPL|MPL", each.spdx)]
-        write_archive(options.out, copyleft, apt, work)
+            *outdated_in_conda([each for each in sources if each.kind == "conda"], work)])
+    copyleft = [each for each in sources if re.search("GPL|MPL", each.spdx)]
+    write_archive(archive, copyleft, apt, work)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--sources-list", type=Path, help="replaces the system's Debian mirrors")
+    commands = parser.add_subparsers(dest="command", required=True)
+    libraries = commands.add_parser("libraries", help="check the pinned libraries")
+    libraries.add_argument("manifest", type=Path, help="the build's libraries.json")
+    libraries.add_argument("--tagged", action="store_true", help="only warn of a newer ngtcp2")
+    components = commands.add_parser("components", help="check the packages, and archive sources")
+    components.add_argument("sboms", nargs="+", type=Path, metavar="SBOM")
+    components.add_argument("--out", type=Path, required=True, help="the archive to create")
+    options = parser.parse_args()
+    mirrors = options.sources_list.read_text() if options.sources_list else system_sources_list()
+    with tempfile.TemporaryDirectory() as work:
+        if options.command == "libraries":
+            audit_libraries(options.manifest, options.tagged, mirrors, Path(work))
+        else:
+            audit_components(options.sboms, options.out, mirrors, Path(work))
 
 
 if __name__ == "__main__":
