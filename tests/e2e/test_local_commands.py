@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -168,9 +169,13 @@ class GettingStarted(LocalTest):
             (self.base / name).parent.mkdir(parents=True, exist_ok=True)
             (self.base / name).symlink_to(target)
         port = str(harness.free_s3_port(3))
-        output = self.shell("./scripts/quickstart", "--once", "--s3-port", port, env=self.env)
-        self.assertIn("check passed", output)
-        self.assertIn("stopped 3 nodes", output)
+        is_debian_12 = platform.freedesktop_os_release().get("VERSION_ID") == "12"
+        for pinned, warns in (("ngtcp2", is_debian_12), ("rocksdb", False)):
+            (self.base / "build/release/libraries.json").write_text(json.dumps([{"name": pinned}]))
+            output = self.shell("./scripts/quickstart", "--once", "--s3-port", port, env=self.env)
+            self.assertIn("check passed", output)
+            self.assertIn("stopped 3 nodes", output)
+            self.assertEqual("uses Debian 12's RocksDB 7.8" in output, warns, output)
 
     def test_the_examples_of_the_client_guide_work(self):
         cluster = harness.Cluster(nodes=1, rs="1+0")
