@@ -102,7 +102,7 @@ void fail_each_sync_of_a_flush(int error) {
   std::filesystem::remove_all(directory);
 }
 
-// RocksDB 7 does not reliably resume after a failed atomic flush.
+// RocksDB 7 does not reliably resume after an atomic flush has failed for lack of memory.
 TEST(RocksWithFailingSyncs, writes_outlast_a_shortage_of_memory) {
   if (rocksdb::GetRocksVersionAsString().starts_with("7.")) GTEST_SKIP() << "needs RocksDB 9";
   fail_each_sync_of_a_flush(ENOMEM);
@@ -110,7 +110,6 @@ TEST(RocksWithFailingSyncs, writes_outlast_a_shortage_of_memory) {
 
 // On Btrfs, NFS and thin volumes, a write can succeed and its sync find no space.
 TEST(RocksWithFailingSyncs, writes_outlast_a_full_file_system) {
-  if (rocksdb::GetRocksVersionAsString().starts_with("7.")) GTEST_SKIP() << "needs RocksDB 9";
   fail_each_sync_of_a_flush(ENOSPC);
 }
 
