@@ -28,3 +28,9 @@ def install(name: str, script: str, *packages: str) -> pathlib.Path:
         if not copy.exists() or copy.read_bytes() != source.read_bytes():
             shutil.copy(source, copy)
     return copy
+
+
+def install_sdk() -> pathlib.Path:
+    """Returns js/client.mjs next to the AWS SDK."""
+    names = ("client-s3", "lib-storage", "s3-request-presigner")
+    return install("e2e-node", "client.mjs", *(f"@aws-sdk/{name}@3.1204.0" for name in names))

@@ -21,3 +21,8 @@ def install(name: str, *packages: str, debian: bool = False) -> pathlib.Path:
 def install_delta() -> pathlib.Path:
     """Returns a Python that has delta-rs and pyarrow."""
     return install("delta", "deltalake==1.8.0", "pyarrow==27.0.0") / "python"
+
+
+def install_duckdb() -> pathlib.Path:
+    """Returns a Python that has DuckDB and the S3 file system of fsspec."""
+    return install("duckdb", "duckdb==2.0.1", "s3fs==2027.1.0") / "python"

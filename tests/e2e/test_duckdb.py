@@ -6,9 +6,8 @@ import subprocess
 import unittest
 
 import harness
-import python_packages
+from python_packages import install_duckdb
 
-PACKAGES = ["duckdb==2.0.1", "s3fs==2027.1.0"]
 ROWS, GROUPS = 2_000_000, 5
 # Its arguments are the bucket and the endpoint; keys come from the environment.
 PROGRAM = """
@@ -35,10 +34,6 @@ assert by_part == [(part, %d) for part in range(%d)], by_part
 """ % (GROUPS, ROWS, GROUPS, ROWS // GROUPS, GROUPS)
 
 
-def fetch():
-    return python_packages.install("duckdb", *PACKAGES) / "python"
-
-
 class DuckDb(harness.ClusterTest):
     @classmethod
     def setUpClass(cls):
@@ -48,12 +43,12 @@ class DuckDb(harness.ClusterTest):
 
     def test_parquet_files_are_written_and_queried(self):
         bucket = self.bucket()
-        done = subprocess.run([fetch(), "-c", PROGRAM, bucket, self.cluster.endpoint(2)], env=self.cluster.client_env(2), capture_output=True,
+        done = subprocess.run([install_duckdb(), "-c", PROGRAM, bucket, self.cluster.endpoint(2)], env=self.cluster.client_env(2), capture_output=True,
                               text=True, timeout=600)
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
 
 
 if __name__ == "__main__":
     if os.environ.get("PREDASTORE_SOAK"):
-        fetch()  # before the tests, whose network has no way out
+        install_duckdb()  # before the tests, whose network has no way out
     harness.main()

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 import harness
+import maven_packages
 from harness import MIB, Pattern
 
 SOURCES = harness.ROOT / "tests" / "e2e" / "java"
@@ -25,17 +26,12 @@ def is_wanted():
     return os.environ.get("PREDASTORE_SOAK") and shutil.which("mvn") and shutil.which("javac")
 
 
-def fetch():
-    shutil.rmtree(WORK / "lib", ignore_errors=True)  # other versions would stay on the class path
-    run("mvn", "-q", "-B", "-f", SOURCES / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={WORK / 'lib'}")
-
-
 class Hadoop(harness.ClusterTest):
     @classmethod
     def setUpClass(cls):
         if not is_wanted():
             raise unittest.SkipTest("only with PREDASTORE_SOAK=1, Maven and a JDK: its libraries have 600 MB")
-        run("javac", "-cp", f"{WORK}/lib/*", "-d", WORK / "classes", SOURCES / "S3aFiles.java")
+        run("javac", "-cp", f"{maven_packages.install_hadoop()}/*", "-d", WORK / "classes", SOURCES / "S3aFiles.java")
         super().setUpClass()
 
     def write_settings(self, directory):
@@ -58,12 +54,12 @@ class Hadoop(harness.ClusterTest):
         Pattern("hadoop", 23 * MIB + 7).write_to(here / "tree" / "big")
         bucket = self.bucket()
         env = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        print(run("java", "-Xmx800m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{here}:classes:lib/*", "S3aFiles", bucket,
+        print(run("java", "-Xmx800m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{here}:classes:{maven_packages.install_hadoop()}/*", "S3aFiles", bucket,
                                here / "tree", here / "back", env=env))
         self.assertEqual(harness.sha256_of_tree(here / "back"), harness.sha256_of_tree(here / "tree"))
 
 
 if __name__ == "__main__":
     if is_wanted():
-        fetch()  # before the tests, whose network has no way out
+        maven_packages.install_hadoop()  # before the tests, whose network has no way out
     harness.main()

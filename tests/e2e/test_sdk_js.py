@@ -9,13 +9,6 @@ import harness
 import node_packages
 import outcomes
 
-PACKAGES = ["@aws-sdk/client-s3@3.1203.0", "@aws-sdk/lib-storage@3.1203.0", "@aws-sdk/s3-request-presigner@3.1203.0"]
-
-
-def install():
-    return node_packages.install("e2e-node", "client.mjs", *PACKAGES)
-
-
 HAS_NODE = shutil.which("node") and shutil.which("npm")
 
 
@@ -23,7 +16,7 @@ HAS_NODE = shutil.which("node") and shutil.which("npm")
 class Sdk(harness.ClusterTest):
     def test_the_aws_sdk_for_javascript(self):
         with outcomes.setup("install the SDK"):
-            script = install()
+            script = node_packages.install_sdk()
         env = self.cluster.client_env(1)
         env["OTHER_ENDPOINT_URL"] = self.cluster.endpoint(2)
         done = subprocess.run(["node", str(script)], env=env, capture_output=True, text=True, timeout=600)
@@ -33,5 +26,5 @@ class Sdk(harness.ClusterTest):
 
 if __name__ == "__main__":
     if HAS_NODE:
-        install()  # before the test is in a network of its own, where no registry is
+        node_packages.install_sdk()  # before the test is in a network of its own, where no registry is
     harness.main()

@@ -33,6 +33,16 @@ FURTHER_RESOURCES = {
 }
 
 
+def use_installed_provider(prefix, settings_file):
+    """An override needs no `init`, which would copy and hash the large provider."""
+    files = prefix.glob("**/terraform-provider-aws*")
+    provider = max(files, key=lambda path: path.stat().st_size)
+    settings_file.write_text(
+        'provider_installation {\n dev_overrides {\n'
+        f' "hashicorp/aws" = "{provider.parent}"\n }}\n}}\n'
+    )
+
+
 @containers.needs_micromamba
 class Terraform(DeclaredServerTest):
     @classmethod
@@ -61,14 +71,8 @@ class Terraform(DeclaredServerTest):
         disks.enter_mount_namespace()
         disks.mount("--bind", self.base / "hosts", "/etc/hosts")
 
-        # An override needs no `init`, which would copy and hash the large provider.
-        files = self.prefix.glob("**/terraform-provider-aws*")
-        provider = max(files, key=lambda path: path.stat().st_size)
-        (self.base / "terraformrc").write_text(
-            'provider_installation {\n dev_overrides {\n'
-            f' "hashicorp/aws" = "{provider.parent}"\n }}\n}}\n'
-        )
-        (example,) = manual.blocks("guides/clients.md", "Terraform", "hcl")
+        use_installed_provider(self.prefix, self.base / "terraformrc")
+        (example,) = manual.blocks("applications/terraform.md", "Manage users and policies", "hcl")
         (self.base / "main.tf").write_text(example)
         resources = {kind: {"more": fields} for kind, fields in FURTHER_RESOURCES.items()}
         (self.base / "more.tf.json").write_text(json.dumps({"resource": resources}))
