@@ -28,6 +28,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import textwrap
@@ -40,6 +41,7 @@ from botocore.config import Config
 import harness
 import manual
 import outcomes
+import python_packages
 from declared_server import DeclaredServerTest, environment
 from iam_clients import outcome
 
@@ -61,6 +63,18 @@ def conda(name: str) -> pathlib.Path:
     command = [harness.ROOT / "tools/conda_prefix", name]
     done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True)
     return pathlib.Path(done.stdout.strip(), "bin")
+
+
+def pypi(name: str, *packages: str, debian: bool = False) -> pathlib.Path:
+    """Installs exactly these packages, and returns the directory of their programs."""
+    return python_packages.install(name, "--no-deps", *packages, debian=debian)
+
+
+def boto3_packages() -> list[str]:
+    """The boto3 of tests/requirements.txt, and all that it needs."""
+    pinned = (harness.ROOT / "tests/requirements.txt").read_text()
+    packages = re.findall(r"(?m)^(?:boto3|botocore|s3transfer|urllib3)==\S+", pinned)
+    return [*packages, "jmespath==1.1.0", "python-dateutil==4.0.0"]
 
 
 @dataclasses.dataclass
@@ -238,6 +252,10 @@ class RecipeTest(DeclaredServerTest):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, number)
             process.wait(120)
+
+    def forget_local_state(self) -> None:
+        """Removes the caches of the application, as on a new machine."""
+        shutil.rmtree(self.path("/home/.cache"))
 
     def write_files(self, directory: pathlib.Path) -> dict[str, str]:
         """Creates files to back up, of which one needs a multipart upload. Returns their hashes."""

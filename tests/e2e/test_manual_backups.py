@@ -97,6 +97,7 @@ class PgBackRest(BackupTest):
             "PATH": f"{POSTGRES}:{os.environ['PATH']}",
             "PGDATA": f"{home}/main",
             "PGHOST": str(home),
+            "PGCTLTIMEOUT": "240",
             "PGBACKREST_CONFIG": f"{home}/pgbackrest.conf",
             "PGBACKREST_LOCK_PATH": str(home),
             "PGBACKREST_LOG_PATH": str(home),
@@ -108,6 +109,7 @@ class PgBackRest(BackupTest):
             "port=9000": f"port={self.cluster.s3_port}",
             "/etc/ssl/certs": home,
             "/var/lib/postgresql/15": home,
+            "/usr/lib/postgresql/15/bin": POSTGRES,
         }
         user = DatabaseUser(home, variables, values)
         shutil.copyfile(self.cluster.s3_ca, home / "s3.pem")
@@ -117,14 +119,14 @@ class PgBackRest(BackupTest):
         user.run(f"cat >pgbackrest.conf <<'END'\n{repository}END")
         local = f"listen_addresses = ''\nunix_socket_directories = '{home}'\nfsync = off\n"
         user.run(f"initdb --no-sync && cat >>main/postgresql.conf <<'END'\n{archiving}{local}END")
-        start = "pg_ctl start --timeout 240 --log postgres.log"
-        self.addCleanup(user.run, "pg_ctl stop --mode immediate", codes=(0, 1))
-        user.run(f"{start} && psql -c \"create table notes as select 'kept' as note\"")
+        for name in "main", "restored":
+            self.addCleanup(user.run, f"pg_ctl stop -D {name} --mode immediate", codes=(0, 1))
+        user.run("pg_ctl start --log postgres.log")
+        user.run("psql -c 'create table orders as select generate_series(1, 1234)'")
         user.follow(GUIDE, PGBACKREST)
 
-        user.run("pg_ctl stop --timeout 240 && rm -r main && pgbackrest --stanza=main restore")
-        user.run(start)
-        user.wait(manual.Step("psql -At -c 'select note from notes'", "kept"))
+        output = user.follow(GUIDE, "Rehearse a restore of PostgreSQL")
+        self.assertRegex(output, r"count\s+-+\s+1234\n")
 
 
 if __name__ == "__main__":

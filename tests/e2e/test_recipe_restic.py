@@ -28,6 +28,7 @@ class Restic(recipes.RecipeTest):
         attacker.put_object(Bucket="restic", Key="config", Body=b"ransom")
         self.follow("Undo an attack")
 
+        self.forget_local_state()
         self.follow("Check a restore")
         self.assertEqual(harness.sha256_of_tree(f"{self.app.directory}/restored{source}"), files)
 
