@@ -13,7 +13,7 @@ def install(name: str, script: str, *packages: str) -> pathlib.Path:
 
     It may download, so call it with network access.
     """
-    target = harness.BUILD / name
+    target = harness.ROOT / "build/node" / name
     target.mkdir(parents=True, exist_ok=True)
     source, copy = pathlib.Path(__file__).parent / "js" / script, target / script
     marker = target / "installed"

@@ -28,7 +28,8 @@ def install() -> None:
     (manifest,) = manual.blocks(PAGE, "Set up", "toml")
     (WORK / "Cargo.toml").write_text(manifest)
     shutil.copy(LOCK, WORK)
-    (WORK / "src/main.rs").write_text("fn main() {}\n")
+    (program,) = manual.blocks(PAGE, "Set up", "rust")
+    (WORK / "src/main.rs").write_text(program)
     command = ["nice", "cargo", "build", "--locked", "--quiet"]
     subprocess.run(command, cwd=WORK, env=os.environ | VARIABLES, check=True)
 
