@@ -258,7 +258,7 @@ class RecipeTest(DeclaredServerTest):
         shutil.rmtree(self.path("/home/.cache"))
 
     def write_files(self, directory: pathlib.Path) -> dict[str, str]:
-        """Creates files to back up, of which one needs a multipart upload. Returns their hashes."""
+        """Creates files to back up, from empty to large, and returns their hashes."""
         sizes = {"empty": 0, "notes/a b+c%ü.txt": 100, "notes/2026/b": 70_000, "video": 30 << 20}
         for name, size in sizes.items():
             (directory / name).parent.mkdir(parents=True, exist_ok=True)
