@@ -1,4 +1,4 @@
-"""The test that the recipes of the AWS SDKs share. Their pages have the same sections and output."""
+"""The test of the recipes for the AWS SDKs, whose pages have the same sections and output."""
 
 import re
 import ssl

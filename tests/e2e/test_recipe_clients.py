@@ -15,8 +15,9 @@ class Clients(harness.ClusterTest):
     cluster_options = {"nodes": 1, "rs": "1+0"}
 
     def test_each_tool_lists_the_uploaded_file(self) -> None:
-        created = manual.Reader.of_cluster(self.cluster).run("predastore key create --read-write photos")
-        key_id, secret = re.search(r"access_key_id +(\S+)\nsecret_access_key +(\S+)", created).groups()
+        operator = manual.Reader.of_cluster(self.cluster)
+        created = operator.run("predastore key create --read-write photos")
+        key_id, secret = re.findall(r"(?m)^(?:access_key_id|secret_access_key) +(\S+)", created)
         home = self.cluster.base / "client"
         client = recipes.Shell(home, {"HOME": str(home), "PATH": f"{S5CMD}:/usr/bin:/bin"})
         address = self.cluster.endpoint().removeprefix("http://")
