@@ -7,13 +7,27 @@ import io
 import json
 import os
 import pathlib
+import subprocess
 import tarfile
+import tempfile
 
 import harness
 import recipes
 from declared_server import fetch
 
 OCI = "application/vnd.oci.image"
+
+
+def install() -> pathlib.Path:
+    """Unpacks Debian's package, because installing it would enable and start its service."""
+    prefix = harness.ROOT / "build/recipes/registry"
+    if not prefix.exists():
+        prefix.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=prefix.parent) as scratch:
+            script = "apt-get download -qq docker-registry && dpkg-deb --extract *.deb files"
+            subprocess.run(["sh", "-c", script], cwd=scratch, check=True, timeout=600)
+            pathlib.Path(scratch, "files").rename(prefix)
+    return prefix / "usr/bin"
 
 
 def write_image(directory: pathlib.Path) -> str:
@@ -44,6 +58,7 @@ def write_image(directory: pathlib.Path) -> str:
 
 class Registry(recipes.RecipeTest):
     page = "applications/registry.md"
+    programs = (install(),)
 
     def test_an_image_is_pushed_pulled_and_collected(self) -> None:
         layer = write_image(self.app.directory / "image")

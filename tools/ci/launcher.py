@@ -15,8 +15,8 @@ SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
 # Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 # These come from the caller's PATH: Debian has no micromamba, and older versions of the rest.
-BORROWED_PROGRAMS = ("micromamba", "cmake", "node", "npm", "go", "gofmt", "java", "javac", "keytool",
-                     "mvn", "cargo", "rustc")
+BORROWED_PROGRAMS = ("micromamba", "cmake", "node", "npm", "go", "gofmt", "java", "javac",
+                     "keytool", "mvn", "cargo", "rustc")
 # Left over in a shell, these would silently change what a job tests.
 REMOVED_PREFIXES = ("PREDASTORE_", "GTEST_", "ASAN_", "LSAN_", "TSAN_", "UBSAN_", "PYTHON",
                     "VIRTUAL_ENV", "AWS_", "MINIO_", "TEST_STALLS")
