@@ -13,7 +13,7 @@ def install(name: str, script: str, *packages: str) -> pathlib.Path:
 
     It may download, so call it with network access.
     """
-    target = harness.BUILD / name
+    target = harness.ROOT / "build/node" / name
     target.mkdir(parents=True, exist_ok=True)
     source, copy = pathlib.Path(__file__).parent / "js" / script, target / script
     marker = target / "installed"
@@ -28,3 +28,9 @@ def install(name: str, script: str, *packages: str) -> pathlib.Path:
         if not copy.exists() or copy.read_bytes() != source.read_bytes():
             shutil.copy(source, copy)
     return copy
+
+
+def install_sdk() -> pathlib.Path:
+    """Returns js/client.mjs next to the AWS SDK."""
+    names = ("client-s3", "lib-storage", "s3-request-presigner")
+    return install("e2e-node", "client.mjs", *(f"@aws-sdk/{name}@3.1204.0" for name in names))
