@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+"""Follows the three setup pages from empty disks to alerts, and backs up one of the servers."""
+
+import shutil
+
+import harness
+import manual
+from setup_pages import Server, SetupTest, export_variables
+
+ONE_SERVER = "guides/one_server.md"
+HOME_SERVER = "guides/home_server.md"
+THREE_MACHINES = "guides/three_machines.md"
+BACKUP = "guides/back_up_server.md"
+AWS = 'aws --endpoint-url "$AWS_ENDPOINT_URL" s3'
+
+
+class OneServer(SetupTest):
+    def install(self, number: int) -> tuple[Server, manual.Reader]:
+        server = Server(self, number)
+        server.values["10.0.0.1"] = server.address
+        server.prepare_disks(ONE_SERVER, "Prepare the disk", "sdb")
+        output = server.follow(ONE_SERVER, "Install the server")
+        self.assertRegex(output, r"code +no_redundancy")
+        server.save_recovery_secret(ONE_SERVER)
+        return server, self.store_first_object(ONE_SERVER, server)
+
+    def test_a_server_sends_alerts_and_its_backup_fills_a_new_one(self) -> None:
+        old, client = self.install(1)
+        self.set_up_alerts(ONE_SERVER, old, old)
+        client.run(f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/a/large")
+
+        key, export, copy, metadata, check = manual.steps(BACKUP, "Copy the server to a disk")
+        old.values |= old.create_key(key)
+        export_variables(old, export)
+        old.run("mkdir -p /mnt/backup")
+        old.run(copy, codes=(32,))  # The disk is not mounted.
+        self.assertIn("large", old.run(check))
+        old.run("mount -t tmpfs none /mnt/backup")
+        old.run(copy)
+        old.run(metadata)
+        self.assertEqual(old.run(check), "")
+        old.run("tar -cf disk.tar /mnt/backup; systemctl stop predastore")
+
+        new, _ = self.install(2)
+        shutil.copy(old.directory / "disk.tar", new.directory)
+        new.run("tar -xf disk.tar -C /")
+        new.values |= new.create_key(manual.Step("predastore key create --read-write backups"))
+        export_variables(new, export)
+        upload, check = manual.steps(BACKUP, "Restore from the disk")
+        self.assertIn("large", new.run(check))
+        new.run(upload)
+        self.assertEqual(new.run(check), "")
+        new.run(f"{AWS} cp s3://backups/a/large .")
+        self.assertEqual((new.directory / "large").read_bytes(),
+                         (client.directory / "large").read_bytes())
+
+
+class HomeServer(SetupTest):
+    def test_restic_restores_a_folder_also_after_the_loss_of_the_ssd(self) -> None:
+        server = Server(self)
+        server.prepare_disks(HOME_SERVER, "Prepare the disks", "sdb", "sdc", "sdd")
+        server.follow(HOME_SERVER, "Install the server")
+        secret = server.save_recovery_secret(HOME_SERVER)
+        bucket, key, check = manual.steps(HOME_SERVER, "Create a bucket and a key")
+        server.run(bucket)
+        laptop = self.new_client(server.create_key(key))
+        server.wait(check)
+
+        laptop.run("mkdir Documents; head -c 2M /dev/urandom > Documents/thesis")
+        *settings, init, backup, restore = manual.steps(HOME_SERVER,
+                                                        "Back up a computer with restic")
+        for step in (*settings, init):
+            laptop.run(step)
+        laptop.env["BASH_ENV"] = str(laptop.directory / ".restic-env")  # As in the same shell.
+        laptop.run(backup)
+        laptop.run(restore)
+        self.set_up_alerts(HOME_SERVER, server, server)
+
+        server.run("systemctl stop predastore-heartbeat.timer predastore")
+        server.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
+        server.run(f"echo {secret} > secret")
+        server.run(adopt_command("secret"))
+        server.run("predastore recover; systemctl start predastore; predastore health --wait 120")
+        laptop.run("rm -r restored .cache")
+        laptop.run(restore)
+
+
+def adopt_command(secret_file: str) -> str:
+    text = manual.section(HOME_SERVER, "When a disk fails")
+    (command,) = [span for span in text.split("`") if span.startswith("predastore node adopt")]
+    return command.replace("FILE", secret_file)
+
+
+class ThreeMachines(SetupTest):
+    def test_a_cluster_serves_https_and_survives_its_first_machine(self) -> None:
+        machines = first, second, third = [Server(self, number) for number in (1, 2, 3)]
+        for machine in machines:
+            machine.prepare_disks(THREE_MACHINES, "Prepare the disks", "sdb")
+            machine.follow(THREE_MACHINES, "Install the package")
+        self.create_cluster(machines)
+        first.save_recovery_secret(THREE_MACHINES)
+
+        issue, install = manual.steps(THREE_MACHINES, "Add a second operator")
+        first.run(issue)
+        for name in ("second.pem", "second.key"):
+            shutil.move(first.directory / name, second.directory)
+        second.run(install)
+
+        self.enable_https(machines)
+        client = self.store_first_object(THREE_MACHINES, first)
+        self.set_up_alerts(THREE_MACHINES, first, third)
+
+        first.follow("guides/https.md", "Client addresses")
+        switch, check = manual.steps("guides/hardware.md", "Shard data over TCP")
+        first.run(switch)
+        first.wait(check)
+
+        client.run(f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/large")
+        first.machine.power_off()
+        client.env["AWS_ENDPOINT_URL"] = "https://10.0.0.2:9000"
+        client.wait(f"{AWS} cp s3://backups/large - | cmp - large")
+        second.wait("predastore bucket create without-first")
+        self.assertIn("operator", third.run("predastore bucket create other", codes=(1,)))
+
+    def create_cluster(self, machines: list[Server]) -> None:
+        first, *others = machines
+        init, tokens, *joins, check = manual.steps(THREE_MACHINES, "Create the cluster")
+        commands = "".join(step.commands for step in (init, tokens, *joins))
+        self.assertEqual(len(commands.splitlines()), 5, "the README promises five commands")
+        first.run(init)
+        first.run(tokens)
+        for number, (machine, join) in enumerate(zip(others, joins, strict=True), 2):
+            shutil.copy(first.directory / f"n{number}.token", machine.directory)
+            machine.run(join)
+        first.wait(check)
+        owners = first.run("stat -c %U /etc/predastore/node.key /etc/predastore/ca.key")
+        self.assertEqual(owners, "predastore\nroot\n")
+
+    def enable_https(self, machines: list[Server]) -> None:
+        first, *others = machines
+        create, *activate, check = manual.steps(THREE_MACHINES, "Enable HTTPS")
+        first.run(create)
+        for machine in others:
+            for name in ("s3.pem", "s3.key"):
+                shutil.copy(first.directory / name, machine.directory)
+        for machine in machines:
+            output = "".join(machine.run(step) for step in activate)
+            self.assertIn(": localhost, 127.0.0.1, 10.0.0.1, 10.0.0.2, 10.0.0.3\n", output)
+        first.run(check)
+
+
+if __name__ == "__main__":
+    harness.main()
