@@ -59,6 +59,7 @@ class Server(BootedShell):
         self.run(tools)
         self.run(partition)
         for name, disk in self.disks.items():
+            installed.run("partx", "--update", f"/dev/{disk.name}")  # Not every kernel reads GPT.
             self._create_device(f"{name}1", disk / f"{disk.name}p1")
         for step in steps:
             self.run(step)
@@ -73,7 +74,7 @@ class Server(BootedShell):
         self.test.addCleanup(process.wait)
         self.test.addCleanup(process.kill)
         # The command discards what was typed before its prompt.
-        secret = read_until(keyboard, r"(?s)(psr1-\S+).*saved copy\.\s+\S[^\n]*: $")[1]
+        secret = read_until(keyboard, r"(?s)(psr1-\S+).*Recovery secret: ")[1]
         os.write(keyboard, f"{secret}\n".encode())
         read_until(keyboard, re.escape(create.shown.strip()))
         assert process.wait(120) == 0

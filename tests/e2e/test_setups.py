@@ -81,6 +81,8 @@ class HomeServer(SetupTest):
         server.run(f"echo {secret} > secret")
         server.run(adopt_command("secret"))
         server.run("predastore recover; systemctl start predastore; predastore health --wait 120")
+        server.machine.wait_for_status(state="healthy", drive_failures_left=1)
+        print(server.run("predastore status; ls /var/lib/predastore"))
         laptop.run("rm -r restored .cache")
         laptop.run(restore)
 
