@@ -64,8 +64,8 @@ class Server(BootedShell):
         for step in steps:
             self.run(step)
 
-    def save_recovery_secret(self, page: str) -> str:
-        (create,) = manual.steps(page, "Save the recovery secret")
+    def save_recovery_secret(self, page: str, title: str) -> str:
+        (create,) = manual.steps(page, title)
         keyboard, terminal = pty.openpty()
         for descriptor in (keyboard, terminal):
             self.test.addCleanup(os.close, descriptor)
@@ -144,8 +144,8 @@ class SetupTest(unittest.TestCase):
         env = {"HOME": home, "PATH": "/usr/bin:/bin"}
         return manual.Reader(pathlib.Path(home), env, values)
 
-    def store_first_object(self, page: str, server: Server) -> manual.Reader:
-        bucket, key, export, check = manual.steps(page, "Create a bucket and a key")
+    def store_first_object(self, page: str, title: str, server: Server) -> manual.Reader:
+        bucket, key, export, check = manual.steps(page, title)
         server.run(bucket)
         client = self.new_client(server.create_key(key) | {"10.0.0.1": server.address})
         if server.s3_ca.exists():
@@ -156,9 +156,9 @@ class SetupTest(unittest.TestCase):
         client.run(manual.Step(other, "(AccessDenied)"), codes=(1,))
         return client
 
-    def set_up_alerts(self, page: str, server: Server, stopped: Server) -> None:
+    def set_up_alerts(self, page: str, title: str, server: Server, stopped: Server) -> None:
         """Checks that a stopped node and a warning each hold the heartbeat back."""
-        save, send, schedule, stop, start = manual.steps(page, "Get alerts")
+        save, send, schedule, stop, start = manual.steps(page, title)
         monitor = Monitor(self)
         server.values["PING_URL"] = monitor.url
         server.run(save)

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""The manual's home server keeps an application's object through the loss of any one disk."""
+"""The manual's home server keeps an application's object through the loss of any one disk.
+
+test_setups.py follows the complete page, with the package and systemd."""
 
 import re
 import unittest
@@ -9,6 +11,7 @@ import manual
 from lost_metadata import wait_for_recovery_point
 from manual_machines import Machines, Shell
 
+PAGE = "guides/home_server.md"
 BACKUP = harness.Pattern("backup", 600 * harness.KIB).bytes()
 
 
@@ -23,10 +26,12 @@ class HomeServerTest(unittest.TestCase):
         shell.values["cluster init"] = "cluster init --no-start"
 
     def set_up_server(self) -> None:
-        init, create, check = manual.steps("guides/tasks.md", "Set up a home server")
+        _, init, _ = manual.steps(PAGE, "Install the server")
+        bucket, create, check = manual.steps(PAGE, "Create a bucket and a key")
         self.machines.env = dict(re.findall(r"(AWS_\w+)=(\S+)", self.shell.run(init)))
         self.shell.serve()
         self.shell.follow("guides/secrets.md", "The recovery secret")
+        self.shell.run(bucket)
         key = re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", self.shell.run(create))
         self.assertEqual(len(key), 2)
         self.machines.env |= {f"AWS_{name.upper()}": value for name, value in key}
@@ -41,8 +46,8 @@ class HomeServerTest(unittest.TestCase):
         """Returns the manual's commands for the adoption and for the start."""
         self.machines.kill(1)
         self.shell.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
-        guide = manual.section("guides/tasks.md", "Set up a home server")
-        adopt = re.search(r"`(node adopt .*) FILE`", guide)[1]
+        guide = manual.section(PAGE, "When a disk fails")
+        adopt = re.search(r"`predastore (node adopt .*) FILE`", guide)[1]
         self.assertNotIn("--allow-missing-drives", adopt)
         _, start = manual.steps("guides/metadata.md", "A machine was reinstalled")
         return f"predastore {adopt} /mnt/safe/secret", start

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Follows the migration guide from a real MinIO to a cluster with HTTPS.
 
-test_documents.py follows the guides for the installation."""
+test_setups.py follows the guides for the installation."""
 import boto3
 
 import harness

@@ -79,7 +79,7 @@ class PackagedServer(PageTest):
         self.create_machine(Machines(type(self)))
 
     def install(self):
-        init = manual.steps("guides/tasks.md", "Set up a home server")[0]
+        _, init, _ = manual.steps("guides/home_server.md", "Install the server")
         output = self.shell.run(init.commands.replace("cluster init", "cluster init --no-start"))
         self.machines.env = dict(re.findall(r"(AWS_\w+)=(\S+)", output))
         self.shell.serve()

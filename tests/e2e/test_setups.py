@@ -21,12 +21,12 @@ class OneServer(SetupTest):
         server.prepare_disks(ONE_SERVER, "Prepare the disk", "sdb")
         output = server.follow(ONE_SERVER, "Install the server")
         self.assertRegex(output, r"code +no_redundancy")
-        server.save_recovery_secret(ONE_SERVER)
-        return server, self.store_first_object(ONE_SERVER, server)
+        server.save_recovery_secret(ONE_SERVER, "Save the recovery secret")
+        return server, self.store_first_object(ONE_SERVER, "Create a bucket and a key", server)
 
     def test_a_server_sends_alerts_and_its_backup_fills_a_new_one(self) -> None:
         old, client = self.install(1)
-        self.set_up_alerts(ONE_SERVER, old, old)
+        self.set_up_alerts(ONE_SERVER, "Get alerts", old, old)
         client.run(f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/a/large")
 
         key, export, copy, metadata, check = manual.steps(BACKUP, "Copy the server to a disk")
@@ -60,7 +60,7 @@ class HomeServer(SetupTest):
         server = Server(self)
         server.prepare_disks(HOME_SERVER, "Prepare the disks", "sdb", "sdc", "sdd")
         server.follow(HOME_SERVER, "Install the server")
-        secret = server.save_recovery_secret(HOME_SERVER)
+        secret = server.save_recovery_secret(HOME_SERVER, "Save the recovery secret")
         bucket, key, check = manual.steps(HOME_SERVER, "Create a bucket and a key")
         server.run(bucket)
         laptop = self.new_client(server.create_key(key))
@@ -74,7 +74,7 @@ class HomeServer(SetupTest):
         laptop.env["BASH_ENV"] = str(laptop.directory / ".restic-env")  # As in the same shell.
         laptop.run(backup)
         laptop.run(restore)
-        self.set_up_alerts(HOME_SERVER, server, server)
+        self.set_up_alerts(HOME_SERVER, "Get alerts", server, server)
 
         server.run("systemctl stop predastore-heartbeat.timer predastore")
         server.run("find /etc/predastore /var/lib/predastore -mindepth 1 -delete")
@@ -100,7 +100,7 @@ class ThreeMachines(SetupTest):
             machine.prepare_disks(THREE_MACHINES, "Prepare the disks", "sdb")
             machine.follow(THREE_MACHINES, "Install the package")
         self.create_cluster(machines)
-        first.save_recovery_secret(THREE_MACHINES)
+        first.save_recovery_secret(THREE_MACHINES, "Save the recovery secret")
 
         issue, install = manual.steps(THREE_MACHINES, "Add a second operator")
         first.run(issue)
@@ -109,8 +109,8 @@ class ThreeMachines(SetupTest):
         second.run(install)
 
         self.enable_https(machines)
-        client = self.store_first_object(THREE_MACHINES, first)
-        self.set_up_alerts(THREE_MACHINES, first, third)
+        client = self.store_first_object(THREE_MACHINES, "Create a bucket and a key", first)
+        self.set_up_alerts(THREE_MACHINES, "Get alerts", first, third)
 
         first.follow("guides/https.md", "Client addresses")
         switch, check = manual.steps("guides/hardware.md", "Shard data over TCP")
