@@ -150,7 +150,8 @@ class SetupTest(unittest.TestCase):
         client = self.new_client(server.create_key(key) | {"10.0.0.1": server.address})
         if server.s3_ca.exists():
             shutil.copy(server.s3_ca, client.directory)
-        export_variables(client, export)
+        # Each step has a new shell.
+        client.env.update(re.findall(r"(?m)^(AWS_\w+)=(.*)", client.run(f"{export.commands}env")))
         client.run(check)
         other = 'aws --endpoint-url "$AWS_ENDPOINT_URL" s3 mb s3://other'
         client.run(manual.Step(other, "(AccessDenied)"), codes=(1,))
@@ -189,8 +190,3 @@ class SetupTest(unittest.TestCase):
 
 def has_problem(status: dict[str, list[dict[str, str]]], code: str) -> bool:
     return any(problem["code"] == code for problem in status["problems"])
-
-
-def export_variables(reader: manual.Reader, step: manual.Step) -> None:
-    """Keeps the AWS variables of a step for the later ones, each of which has a new shell."""
-    reader.env.update(re.findall(r"(?m)^(AWS_\w+)=(.*)", reader.run(f"{step.commands}env")))

@@ -5,13 +5,14 @@ import shutil
 
 import harness
 import manual
-from setup_pages import Server, SetupTest, export_variables
+from setup_pages import Server, SetupTest
 
 ONE_SERVER = "guides/one_server.md"
 HOME_SERVER = "guides/home_server.md"
 THREE_MACHINES = "guides/three_machines.md"
 BACKUP = "guides/back_up_server.md"
 AWS = 'aws --endpoint-url "$AWS_ENDPOINT_URL" s3'
+UPLOAD = f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/a/large"
 
 
 class OneServer(SetupTest):
@@ -27,31 +28,29 @@ class OneServer(SetupTest):
     def test_a_server_sends_alerts_and_its_backup_fills_a_new_one(self) -> None:
         old, client = self.install(1)
         self.set_up_alerts(ONE_SERVER, "Get alerts", old, old)
-        client.run(f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/a/large")
+        client.run(UPLOAD)
 
-        key, export, copy, metadata, check = manual.steps(BACKUP, "Copy the server to a disk")
+        key, remote, copy, metadata, check = manual.steps(BACKUP, "Copy the server to a disk")
         old.values |= old.create_key(key)
-        export_variables(old, export)
+        old.run(remote)
         old.run("mkdir -p /mnt/backup")
         old.run(copy, codes=(32,))  # The disk is not mounted.
-        self.assertIn("large", old.run(check))
-        old.run("mount -t tmpfs none /mnt/backup")
+        old.run("test ! -e /mnt/backup/buckets; mount -t tmpfs none /mnt/backup")
         old.run(copy)
-        old.run(metadata)
-        self.assertEqual(old.run(check), "")
+        client.run(UPLOAD)  # The next backup must notice a change that keeps the size.
+        old.run(check.commands, codes=(1,))
+        for step in (copy, metadata, check):
+            old.run(step)
         old.run("tar -cf disk.tar /mnt/backup; systemctl stop predastore")
 
-        new, _ = self.install(2)
+        new, new_client = self.install(2)
         shutil.copy(old.directory / "disk.tar", new.directory)
         new.run("tar -xf disk.tar -C /")
-        new.values |= new.create_key(manual.Step("predastore key create --read-write backups"))
-        export_variables(new, export)
-        upload, check = manual.steps(BACKUP, "Restore from the disk")
-        self.assertIn("large", new.run(check))
-        new.run(upload)
-        self.assertEqual(new.run(check), "")
-        new.run(f"{AWS} cp s3://backups/a/large .")
-        self.assertEqual((new.directory / "large").read_bytes(),
+        new.values |= new_client.values
+        new.run(remote)
+        new.follow(BACKUP, "Restore from the disk")
+        new_client.run(f"{AWS} cp s3://backups/a/large .")
+        self.assertEqual((new_client.directory / "large").read_bytes(),
                          (client.directory / "large").read_bytes())
 
 
@@ -82,7 +81,6 @@ class HomeServer(SetupTest):
         server.run(adopt_command("secret"))
         server.run("predastore recover; systemctl start predastore; predastore health --wait 120")
         server.machine.wait_for_status(state="healthy", drive_failures_left=1)
-        print(server.run("predastore status; ls /var/lib/predastore"))
         laptop.run("rm -r restored .cache")
         laptop.run(restore)
 
@@ -117,10 +115,10 @@ class ThreeMachines(SetupTest):
         first.run(switch)
         first.wait(check)
 
-        client.run(f"head -c 600K /dev/urandom > large; {AWS} cp large s3://backups/large")
+        client.run(UPLOAD)
         first.machine.power_off()
         client.env["AWS_ENDPOINT_URL"] = "https://10.0.0.2:9000"
-        client.wait(f"{AWS} cp s3://backups/large - | cmp - large")
+        client.wait(f"{AWS} cp s3://backups/a/large - | cmp - large")
         second.wait("predastore bucket create without-first")
         self.assertIn("operator", third.run("predastore bucket create other", codes=(1,)))
 
