@@ -78,8 +78,20 @@ class ThreeNodes(unittest.TestCase):
             self.first.wait(step)
         self.first.run("find /mnt/b -mindepth 1 -delete")
         self.first.wait("{ predastore drive ls || true; } | grep -E 'failed|lost'")
-        follow(self.first, "drives", "Replace a failed drive")
+        find, replace, check = steps("drives", "Replace a failed drive")
+        self.first.wait(find, codes=(0, DEGRADED))
+        self.first.run(replace)
+        self.first.run(check)
         follow(self.first, "drives", "Remove a drive")
+
+    def test_2_undo_a_deletion(self) -> None:
+        """With versioning. test_trash.py runs the same steps with a trash."""
+        s3, photo = self.first.s3, {"Bucket": "photos", "Key": "2026/cat.jpg"}
+        version = s3.put_object(**photo, Body=PHOTO)["VersionId"]
+        s3.delete_object(**photo)
+        follow(self.first, "deleted_objects", "Undo a deletion")
+        self.assertEqual(s3.get_object(**photo)["Body"].read(), PHOTO)
+        s3.delete_object(**photo, VersionId=version)
 
     def test_3_rolling_restart(self) -> None:
         check, _install, restart, wait = steps("upgrade", "Rolling upgrade")
@@ -149,6 +161,17 @@ class OneNode(unittest.TestCase):
         self.node.run("predastore lifecycle create photos old --noncurrent-expire-days 30 --yes")
         follow(self.node, "deleted_objects", "Restore a bucket to an earlier time")
         self.node.s3.delete_bucket_lifecycle(Bucket="photos")
+
+    def test_1_restore_an_overwritten_version(self) -> None:
+        photo = {"Bucket": "photos", "Key": "2026/cat.jpg"}
+        self.node.s3.put_object(**photo, Body=PHOTO)
+        self.machines.wait_healthy()
+        self.node.values["TIME"] = now()
+        self.machines.wait_healthy()
+        self.node.s3.put_object(**photo, Body=b"overwritten")
+        text = manual.section("guides/deleted_objects.md", "Restore an object")
+        self.node.run(re.search(r"`(predastore bucket restore .*? --at .*?)`", text)[1])
+        self.assertEqual(self.node.s3.get_object(**photo)["Body"].read(), PHOTO)
 
     def test_2_recover_the_metadata(self) -> None:
         wait_for_recovery_point(self.machines.expect_status)

@@ -25,6 +25,10 @@ REJECTED = tuple(range(1, 8))  # Exit codes
 START, STOP = "systemctl start predastore", "systemctl stop predastore"
 
 
+def rare_steps(title: str) -> list[manual.Step]:
+    return manual.steps("reference/failures.md", title)
+
+
 def printed_key(output: str) -> dict[str, str]:
     found = re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)$", output)
     return {f"AWS_{name.upper()}": value for name, value in found}
@@ -155,6 +159,23 @@ class OneNode(Procedure):
         node.wait(check)
         self.verify()
 
+    def test_objects_are_damaged_beyond_repair(self) -> None:
+        find, upload, check = steps("drives", "Objects are damaged beyond repair")
+        node, s3, photo = self.first, self.client("photos"), Pattern("cat", 600 * KIB)
+        node.run("predastore drive add /mnt/b --pool hdd")
+        node.wait("predastore bucket set photos --pool hdd --rs 1+0 --force")
+        self.ledgers["photos"].put(s3, "photos", "cat.jpg", photo)
+        node.run("find /mnt/b -mindepth 1 -delete")
+        notice, replace, _ = steps("drives", "Replace a failed drive")
+        node.wait(notice, (EXIT_DEGRADED,))
+        self.assertIn("Delete nothing", node.run(find.commands, (0, EXIT_DEGRADED)))
+        node.run(replace)
+        node.wait(find, (0, EXIT_DEGRADED))
+        (node.directory / "cat.jpg").write_bytes(photo.bytes())
+        node.run(upload)
+        node.run(check)
+        self.verify()
+
 
 class DivergedCopies(Procedure):
     count = 1
@@ -176,7 +197,7 @@ class DivergedCopies(Procedure):
 
     def choose(self, index: int, obstacle: str = "") -> None:
         """`obstacle` is the log message of a server that needs the confirmation."""
-        save, *choices, start, confirm, check = steps("metadata", "Metadata copies have diverged")
+        save, *choices, start, confirm, check = rare_steps("Metadata copies have diverged")
         for step in (save, choices[index], start):
             self.first.run(step)
         if obstacle:
@@ -320,7 +341,7 @@ class Rollbacks(Procedure):
         self.put("undone", is_kept=False)
         wait_for_recovery_point(self.machines.expect_status)
 
-        find, stop, start, restore, check = steps("metadata", "Restore the earlier journal")
+        find, stop, start, restore, check = rare_steps("Restore the earlier journal")
         first.values["ID"] = re.search(r"--history (\d+)", first.run(find))[1]
         too_early = restore.commands.replace(START, "")
         first.run(stop)
@@ -353,7 +374,7 @@ class Rollbacks(Procedure):
         for node in (second, third):
             node.run(START)
             self.expect_exit(node, "recovery has replaced")
-        forget, discard, start, check = steps("metadata", "Return to the former voters")
+        forget, discard, start, check = rare_steps("Return to the former voters")
         self.everywhere(forget)
         first.run(discard)
         self.everywhere(start)
@@ -407,7 +428,7 @@ class Nodes(Procedure):
         first.wait("{ predastore heal status || true; } | grep single-")
         first.run(f"predastore node token n6 --host 10.0.0.3 --out {third.directory}/n6.token")
 
-        move, join, check = steps("recovery", "Reuse the drives of a removed node")
+        move, join, check = rare_steps("Reuse the drives of a removed node")
         # Here, /etc is read-only, and /etc/predastore is a mount point.
         third.values["/etc/predastore.old"] = "old"
         third.values["mv /etc/predastore "] = "mkdir old; mv /etc/predastore/* "

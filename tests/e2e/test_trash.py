@@ -245,7 +245,11 @@ class Commands(TrashTest):
         reader.follow(GUIDE, "Turn on the trash")
         self.s3.put_object(**cat, Body=photo)
         self.s3.delete_object(**cat)
+        reader.follow(GUIDE, "Undo a deletion")
+        self.s3.put_object(**cat, Body=b"overwritten")
         reader.follow(GUIDE, "Restore an object")
+        self.assertEqual(self.s3.get_object(**cat)["Body"].read(), photo)
+        reader.run("predastore trash rm photos --yes")  # The next steps show a single version.
         remove_bucket(self.s3, "photos")
         reader.follow(GUIDE, "Restore a deleted bucket")
         self.assertEqual(self.s3.get_object(**cat)["Body"].read(), photo)
