@@ -206,6 +206,25 @@ class HomeServer(Layout):
         self.expect_recovery("A drive has failed", "drive_(failed|lost) n1", self.first,
                              "the disk is broken")
 
+    def test_a_disk_is_exchanged_with_the_power_off(self) -> None:
+        """By the steps of the guide. The service starts at boot, before the new disk is mounted."""
+        find, replace, check = manual.steps("guides/drives.md", "Replace a failed drive")
+        self.set_up()
+        self.first.power_off()
+        del self.first.disks[HARD_DISKS[1]]
+        fstab = (self.first.system.path / "fstab").read_text()
+        self.first.power_on()
+        (self.first.system.path / "fstab").write_text(fstab)
+        self.first.check(f"mkdir {HARD_DISKS[1]}")
+        self.first.service.start()
+        wait_for("status names the drive", lambda: self.first.run(find.commands).stdout,
+                 until=lambda screen: not manual.missing_line(find.shown, screen))
+        self.first.mount(HARD_DISKS[1], self.site.new_disk())
+        self.first.check(replace.commands.replace("/mnt/b", HARD_DISKS[1]))
+        self.first.check(check.commands)
+        self.site.wait_for_status(lambda status: status["may_fail"].startswith(self.may_fail))
+        self.ledger.verify(self.site.boto3())
+
     def test_two_dead_disks_are_a_loss(self) -> None:
         self.set_up()
         for point in HARD_DISKS[:2]:
