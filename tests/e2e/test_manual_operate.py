@@ -85,7 +85,7 @@ class ThreeNodes(unittest.TestCase):
         follow(self.first, "drives", "Remove a drive")
 
     def test_2_undo_a_deletion(self) -> None:
-        """With versioning. test_trash.py runs the same steps with a trash."""
+        # With versioning. test_trash.py runs the same steps with a trash.
         s3, photo = self.first.s3, {"Bucket": "photos", "Key": "2026/cat.jpg"}
         version = s3.put_object(**photo, Body=PHOTO)["VersionId"]
         s3.delete_object(**photo)
@@ -172,6 +172,9 @@ class OneNode(unittest.TestCase):
         text = manual.section("guides/deleted_objects.md", "Restore an object")
         self.node.run(re.search(r"`(predastore bucket restore .*? --at .*?)`", text)[1])
         self.assertEqual(self.node.s3.get_object(**photo)["Body"].read(), PHOTO)
+        listing = self.node.s3.list_object_versions(Bucket="photos", Prefix="2026/")
+        for version in listing["Versions"]:
+            self.node.s3.delete_object(**photo, VersionId=version["VersionId"])
 
     def test_2_recover_the_metadata(self) -> None:
         wait_for_recovery_point(self.machines.expect_status)
