@@ -17,7 +17,7 @@ import manual
 from harness import KIB, Ledger, Pattern
 from lost_metadata import wait_for_recovery_point
 from manual_machines import DirectoryMachines, Machines, Shell, replace_ca
-from observe import EXIT_DEGRADED, EXIT_UNAVAILABLE
+from observe import EXIT_CODES, EXIT_DEGRADED
 from test_manual_operate import steps
 
 LARGE = 200 * KIB
@@ -167,7 +167,7 @@ class OneNode(Procedure):
         self.ledgers["photos"].put(s3, "photos", "cat.jpg", photo)
         node.run("find /mnt/b -mindepth 1 -delete")
         notice, replace, _ = steps("drives", "Replace a failed drive")
-        node.wait(notice, (EXIT_UNAVAILABLE,))
+        node.wait(notice, (EXIT_CODES["unavailable"],))
         self.assertIn("Delete nothing", node.run(find.commands, (0, EXIT_DEGRADED)))
         node.run(replace)
         node.wait(find, (0, EXIT_DEGRADED))
