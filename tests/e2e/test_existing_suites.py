@@ -18,6 +18,7 @@ PACKAGES = (
     " pytest==9.2.0 pytest-randomly==5.1.0 pytest-xdist==3.9.0"
 )
 GUIDE = "guides/test_server.md"
+REFERENCE = "reference/test_server.md"
 SEEDS = (1, 2)
 SESSION_TESTS = """
 import os, boto3
@@ -46,6 +47,26 @@ def test_arguments_of_the_wrong_type():
         predastore.Server(buckets="uploads")
     with pytest.raises(TypeError, match="keys must map"):
         predastore.Server(keys=["testing:testing"])
+"""
+MINIO_TESTS = """
+import boto3
+
+def test_upload():
+    session = boto3.Session("minioadmin", "minioadmin")
+    s3 = session.client("s3", endpoint_url="http://localhost:9000")
+    s3.put_object(Bucket="uploads", Key="a", Body=b"data")
+"""
+MOCKED_TESTS = """
+import boto3, moto
+
+@moto.mock_aws
+def test_a_bucket_notifies_a_mocked_queue():
+    s3, sqs = (boto3.client(name, region_name="us-east-1") for name in ("s3", "sqs"))
+    s3.create_bucket(Bucket="reports")
+    sqs.create_queue(QueueName="events")
+    rule = {"QueueArn": "arn:aws:sqs:us-east-1:123456789012:events"}
+    rules = {"QueueConfigurations": [rule | {"Events": ["s3:ObjectCreated:*"]}]}
+    s3.put_bucket_notification_configuration(Bucket="reports", NotificationConfiguration=rules)
 """
 
 
@@ -90,6 +111,34 @@ class ExistingSuites(TemporaryServerTest):
         options = [word for command in commands for word in command[2 : command.index("--")]]
         self.assert_passes("moved", ["predastore", "run", *options, "--", "pytest"], 13)
 
+    def follow(self, step):
+        done = self.run_suite("bash", "-ec", step.commands)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIsNone(manual.missing_line(step.shown, done.stdout), done.stdout)
+        return done.stdout
+
+    def test_the_guides_checks_show_a_server_and_its_address(self):
+        _, check = manual.steps(GUIDE, "Install the program")  # test_wheel.py installs the wheel.
+        self.follow(check)
+        (check,) = manual.steps(GUIDE, "Check your client")
+        self.assertRegex(self.follow(check), r"^http://127\.0\.0\.1:\d+$")
+
+    def test_a_suite_for_a_minio_container_needs_no_change(self):
+        (self.base / "check_minio.py").write_text(MINIO_TESTS)
+        (step,) = manual.steps(GUIDE, "From a MinIO container")
+        self.assertIn("= 1 passed", self.follow(step))
+        self.assert_nothing_remains()
+
+    def test_a_test_that_needs_motos_s3_can_stay_on_it(self):
+        (self.base / "conftest.py").write_text(manual.blocks(GUIDE, "From moto", "python")[0])
+        (self.base / "check_mocked.py").write_text(MOCKED_TESTS)
+        moved = self.run_suite("bash", "-c", manual.blocks(GUIDE, "From moto")[0])
+        self.assertIn("Unable to validate the following destination", moved.stdout)
+        (override,) = manual.blocks(REFERENCE, "Keep a test on moto", "python")
+        self.assertIn("def empty_s3", override)
+        (self.base / "check_mocked.py").write_text(override + MOCKED_TESTS)
+        self.assertIn("= 1 passed", self.run_suite("pytest", "check_mocked.py").stdout)
+
     def test_fixtures_affect_only_the_tests_that_request_them(self):
         self.assert_passes("mixed", ["pytest"], 12)
 
@@ -108,7 +157,8 @@ class ExistingSuites(TemporaryServerTest):
         self.assertIn("1 request used the unknown access key FOOBARKEY", done.stdout)
         self.assertIn("in the fixture `predastore_options`", done.stdout)
         self.assertIn("1 failed, 1 passed", done.stdout)
-        (self.base / "conftest.py").write_text(manual.blocks(GUIDE, "pytest", "python")[0])
+        (options,) = manual.blocks(GUIDE, "Parallel tests", "python")
+        (self.base / "conftest.py").write_text(options)
         self.assertIn("= 2 passed", self.run_suite(*command).stdout)
         self.assert_nothing_remains()
 

@@ -68,6 +68,36 @@ class Guides(ManualTest):
         self.reader.follow(ACCESS, "Revoke access")
         self.reader.run(explain.commands, codes=(1,))
 
+    def test_a_key_is_replaced_and_restricted(self) -> None:
+        section = manual.section(ACCESS, "Change or replace a key")
+        restrict, copy, disable = re.findall(r"`(predastore [^`]+)`", section)
+        bucket = self.reader.values["backups"] = self.bucket()
+
+        def create(command: str) -> str:
+            return re.search(r"\bPS\w{18}\b", self.reader.run(command))[0]
+
+        def expect(key: str, action: str, code: int) -> None:
+            explain = f"predastore policy explain s3:{action} {bucket}/a --access-key {key}"
+            self.reader.run(explain, codes=(code,))
+
+        first = self.reader.values["KEY_ID"] = create("predastore key create --read-write backups")
+        second = create(copy)
+        self.reader.run(disable)
+        expect(first, "PutObject", 1)
+        expect(second, "PutObject", 0)
+        self.reader.run(restrict)
+        expect(second, "PutObject", 1)
+        expect(second, "GetObject", 0)
+
+    def test_a_bucket_is_emptied_and_removed(self) -> None:
+        section = manual.section(VERSIONING, "Empty a bucket")
+        empty, remove = re.findall(r"`(predastore bucket [^`]+)`", section)
+        bucket = self.reader.values["NAME"] = self.bucket()
+        self.put(bucket, "cat.jpg")
+        self.reader.run(f"{empty} --yes")  # in place of the name that a person types
+        self.reader.run(remove)
+        self.assertNotIn(bucket, [each["Name"] for each in self.s3.list_buckets()["Buckets"]])
+
     def test_users_and_accounts(self) -> None:
         for title in ("Users and groups", "Accounts", "Rate limits"):
             self.reader.follow(ACCESS, title)
@@ -162,6 +192,9 @@ class Guides(ManualTest):
         self.s3.delete_bucket_lifecycle(Bucket="logs")
         self.reader.run(document)
         self.assertEqual(self.s3.get_bucket_lifecycle_configuration(Bucket="logs")["Rules"], [rule])
+
+    def test_incomplete_uploads_expire(self) -> None:
+        self.assertRegex(self.reader.follow(VERSIONING, "Incomplete uploads"), "expire-uploads +7d")
 
     def test_webhook(self) -> None:
         # test_notification_guide.py tests the example programs.
