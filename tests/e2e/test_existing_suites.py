@@ -56,6 +56,22 @@ def test_upload():
     s3 = session.client("s3", endpoint_url="http://localhost:9000")
     s3.put_object(Bucket="uploads", Key="a", Body=b"data")
 """
+SHARING_TESTS = """
+import boto3, moto, pytest
+
+@pytest.fixture(scope="module")
+def s3():
+    with moto.mock_aws():
+        client = boto3.client("s3")
+        assert client.list_buckets()["Buckets"] == []
+        client.create_bucket(Bucket="shared")
+        yield client
+
+@pytest.mark.parametrize("key", "ab")
+def test_upload(s3, key):
+    response = s3.put_object(Bucket="shared", Key=key)
+    assert response["ResponseMetadata"]["HTTPHeaders"]["server"] == "Predastore"
+"""
 MOCKED_TESTS = """
 import boto3, moto
 
@@ -128,6 +144,14 @@ class ExistingSuites(TemporaryServerTest):
         (step,) = manual.steps(GUIDE, "From a MinIO container")
         self.assertIn("= 1 passed", self.follow(step))
         self.assert_nothing_remains()
+
+    def test_the_tests_of_a_module_can_share_a_bucket(self):
+        (fixture,) = manual.blocks(GUIDE, "Buckets that tests share", "python")
+        (self.base / "conftest.py").write_text(fixture)
+        for name in ("first", "second"):
+            (self.base / f"check_{name}.py").write_text(SHARING_TESTS)
+        (step,) = manual.steps(GUIDE, "From moto")
+        self.assertIn("= 4 passed", self.follow(step))
 
     def test_a_test_that_needs_motos_s3_can_stay_on_it(self):
         (self.base / "conftest.py").write_text(manual.blocks(GUIDE, "From moto", "python")[0])
