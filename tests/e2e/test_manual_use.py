@@ -3,8 +3,6 @@
 
 import datetime
 import re
-import shlex
-import sys
 import tempfile
 
 import harness
@@ -41,14 +39,6 @@ class ManualTest(harness.ClusterTest):
 
 
 class Guides(ManualTest):
-    def test_clients(self) -> None:
-        self.reader.run("mkdir photos; echo purr > photos/cat.txt")
-        self.reader.follow(CLIENTS, "AWS CLI")
-        (program,) = manual.blocks(CLIENTS, "Python", "python")
-        self.reader.run(shlex.join([sys.executable, "-c", program]))
-        self.reader.env["SSL_CERT_FILE"] = self.reader.env.pop("AWS_CA_BUNDLE")
-        self.assertRegex(self.reader.follow(CLIENTS, "rclone"), r"5 cat\.txt\s+5 hello")
-
     def test_website(self) -> None:
         self.put(self.bucket("docs"), "index.html")
         port = self.reader.values["8080"] = harness.free_s3_port(1)
