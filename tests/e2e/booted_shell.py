@@ -8,7 +8,7 @@ import harness
 import installed
 import manual
 from hosts import ip
-from test_documents import HTTPS, INSTALL, configure_https
+from test_documents import HTTPS, configure_https
 
 
 def create_network(test: unittest.TestCase) -> None:
@@ -43,9 +43,9 @@ class BootedShell(manual.Reader):
         return f"https://{self.address}:9000"
 
     def create_cluster(self) -> None:
-        init, check = manual.steps(INSTALL, "One machine")
-        self.env.update(re.findall(r"(AWS_\w+)=(\S+)", self.run(init)))
-        self.wait(check)
+        _, init, check = manual.steps("guides/one_server.md", "Install the server")
+        self.env.update(re.findall(r"(AWS_\w+)=(\S+)", self.run(init.commands)))
+        self.wait(check.commands)
 
     def enable_https(self) -> None:
         create, install, *activate = manual.steps(HTTPS, "Enable HTTPS")

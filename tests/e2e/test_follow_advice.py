@@ -153,7 +153,7 @@ class Layout(unittest.TestCase):
 
 
 class OneMachine(Layout):
-    """install.md: one disk at the data directory."""
+    """one_server.md: one disk at the data directory."""
 
     def install(self, disk_size: str) -> None:
         self.first.mount(DATA, self.site.new_disk(disk_size))
@@ -191,7 +191,7 @@ class OneMachine(Layout):
 
 
 class HomeServer(Layout):
-    """tasks.md: the system and the metadata on an SSD, and the objects on three hard disks."""
+    """home_server.md: the system and the metadata on an SSD, the objects on three hard disks."""
 
     may_fail = "any 1 drive"
 
@@ -257,7 +257,7 @@ class HomeServer(Layout):
 
 
 class ThreeMachines(Layout):
-    """install.md: each has one disk at the data directory."""
+    """three_machines.md: each has one disk at the data directory."""
 
     may_fail = "any 1 node"
 

@@ -13,7 +13,6 @@ import manual
 import old_release
 import outcomes
 from booted_shell import BootedShell, create_network
-from test_documents import INSTALL
 
 GUIDE = "guides/upgrade.md"
 RELEASE, RELEASE_LEVEL = old_release.LAST_RELEASE, golden.LOWEST_SERVED_LEVEL
@@ -41,7 +40,7 @@ class Upgrade(unittest.TestCase):
             node.run("mount -t tmpfs none /var/lib/apt/lists; rm -f /var/lib/man-db/auto-update")
             node.run("apt-get install ./predastore_old_amd64.deb")
         first.create_cluster()
-        tokens, *joins, check = manual.steps(INSTALL, "Three machines")
+        _, tokens, *joins, check = manual.steps("guides/three_machines.md", "Create the cluster")
         first.run(tokens)
         for number, (node, join) in enumerate(zip(others, joins, strict=True), 2):
             shutil.copy(first.directory / f"n{number}.token", node.directory)

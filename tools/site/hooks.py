@@ -12,6 +12,8 @@ RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([^):#]+)(#[^)]*)?\)")
 DOWNLOAD = "Download the files of a [release]({downloads})."
 PUBLISHED = {
     "guides/install.md": {"No download has been published yet.": DOWNLOAD},
+    **{f"guides/{setup}.md": {"No download has been published yet.": DOWNLOAD}
+       for setup in ("one_server", "home_server", "three_machines")},
     "guides/limits.md": {" No download has been published yet.": ""},
     "guides/containers.md": {
         "No public image exists yet. Load one": "Pull `{image}:{version}`, or load the image",
