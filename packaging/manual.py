@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 # By the last word of the title.
-SECTIONS = {"Positionals:": "arguments", "Options:": "options", "Subcommands:": "commands", "commands:": "commands"}
+SECTIONS = {"Arguments:": "arguments", "Options:": "options", "Commands:": "commands", "commands:": "commands"}
 TITLES = ("ENVIRONMENT\n", "EXAMPLES\n", "SEE ALSO\n")
 
 
@@ -22,7 +22,8 @@ class Command:
     def __init__(self, program, words=(), inherited=()):
         self.words = words
         self.name = " ".join(("predastore", *words))
-        text = subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True).stdout
+        request = [*words, "--help"] if words else ["help", "--all"]
+        text = subprocess.run([program, *request], capture_output=True, text=True, check=True).stdout
         self.arguments, self.options, commands = [], [], []
         entries = {"arguments": self.arguments, "options": self.options, "commands": commands}
         self.about, usage, rest = text.split("\n", 2)
@@ -180,8 +181,8 @@ end
 
 def choices_of(term):
     """What an option takes, if its help lists it."""
-    found = re.search(r"\{([^}]+)\}", term)
-    return found[1].replace(",", " ") if found else ""
+    found = re.search(r"\S+\|\S+", term)
+    return found[0].replace("|", " ") if found else ""
 
 
 def shell_tables(root, shell):

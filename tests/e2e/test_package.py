@@ -144,7 +144,7 @@ class Package(unittest.TestCase):
     def test_the_manual_and_the_completion_know_the_commands(self):
         self.need_it()
         pages = {path.name for path in (self.root / "usr/share/man/man1").glob("predastore*")}
-        commands = "".join(re.findall(r"commands:\n((?:  .*\n)+)", run(harness.BINARY, "--help")))
+        commands = "".join(re.findall(r"commands:\n((?:  .*\n)+)", run(harness.BINARY, "help", "--all")))
         names = re.findall(r"(?m)^  (\w+)", commands)
         self.assertTrue((self.root / "usr/share/predastore/openapi.yaml").exists())
         self.assertEqual(pages, {"predastore.1.gz", *(f"predastore-{name}.1.gz" for name in names)})
@@ -156,7 +156,7 @@ class Package(unittest.TestCase):
         self.assertEqual(complete("predastore", ""), names)
         self.assertEqual(complete("predastore", "demo", "--dir", "x", "st"), ["start", "stop"])
         self.assertEqual(complete("predastore", "demo", "stop", "--d"), ["--dir"])
-        self.assertEqual(complete("predastore", "status", "--output", ""), ["table", "json"])
+        self.assertEqual(complete("predastore", "bucket", "ls", "--sort", ""), ["name", "size"])
         self.assertEqual(complete("predastore", "status", "--config", ""), [])  # then bash offers files
 
         def complete_in_zsh(*words):
@@ -166,7 +166,7 @@ class Package(unittest.TestCase):
         self.assertEqual(complete_in_zsh("predastore", ""), names)
         self.assertEqual(complete_in_zsh("predastore", "demo", "--dir", "x", "")[:2], ["env", "kill"])
         self.assertIn("--dir", complete_in_zsh("predastore", "demo", "stop", "--"))
-        self.assertEqual(complete_in_zsh("predastore", "status", "--output", ""), ["table", "json"])
+        self.assertEqual(complete_in_zsh("predastore", "bucket", "ls", "--sort", ""), ["name", "size"])
         self.assertEqual(complete_in_zsh("predastore", "status", "--config", ""), ["FILES"])
 
         def complete_in_fish(line):

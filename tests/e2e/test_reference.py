@@ -33,12 +33,19 @@ class Reference(unittest.TestCase):
         for name in names:
             page = shutil.copy(harness.ROOT / "docs" / "reference" / name, pages / name)
             page.write_bytes(page.read_bytes().replace(b"<!-- end", b"outdated\n<!-- end"))
+        (pages / "commands").mkdir()
+        for name in ("bucket.md", "gone.md"):
+            (pages / "commands" / name).write_text("outdated\n")
         done = generate("--pages", pages, "--check")
         self.assertEqual(done.returncode, 1)
-        for name in names:
+        for name in (*names, "commands/bucket.md", "commands/gone.md", "commands/key.md"):
             self.assertIn(f"{name} is stale. Run tools/generate_reference.py", done.stderr)
         self.assertEqual(generate("--pages", pages).returncode, 0)
         self.assertEqual(generate("--pages", pages, "--check").returncode, 0)
+        self.assertFalse((pages / "commands/gone.md").exists())
+        self.assertRegex((pages / "commands/bucket.md").read_text(),
+                         r"(?s)## bucket set\n.*- `--versioning on\|off`: Keep.*"
+                         r"\npredastore bucket set photos --versioning on\n")
 
     def test_every_health_code_and_alert_is_listed(self):
         page = (harness.ROOT / "docs/reference/health.md").read_text()
@@ -60,7 +67,7 @@ class Reference(unittest.TestCase):
         command = {"name": "predastore new", "description": "Run", "commands": [],
                    "options": [{"name": "--flag", "description": ""}]}
         with self.assertRaisesRegex(generator.Undocumented, "description to --flag"):
-            list(generator.command_entries({"commands": [command]}))
+            list(generator.command_blocks(command))
 
     def test_a_metric_needs_a_description(self):
         for source in ('page.gauge("predastore_new", "", 1);', 'other("predastore_new");'):

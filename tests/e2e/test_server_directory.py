@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """`predastore server DIR`: an S3 server in one command. What it does with each thing that it may find in DIR, how long it takes to the
 first request, and how much memory."""
+import contextlib
 import os
 import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -186,6 +188,62 @@ class ServerDirectory(DirectoryTest):
         drives = self.expect_status()["nodes"][0]["drives"]
         self.assertEqual([drive["state"] for drive in drives], ["ok"] * 3)
         self.expect_not_logged(SENTENCE)
+
+    def test_a_verb_is_no_directory_unless_it_is_written_as_a_path(self):
+        self.enterContext(contextlib.chdir(self.base))
+        self.assertIn("`predastore demo stop`", self.refuse("stop"))
+        self.assertIn("`predastore status`", self.refuse("s3", "status"))
+        self.assertEqual(os.listdir(), [])
+        for name in ("./stop", "stop"):  # a node that exists keeps starting
+            self.directories = [name]
+            self.process = self.serve("--s3-port", self.port)
+            if not self.env:
+                self.read_keys(self.process)
+            self.first_answer()
+            self.end(self.process)
+
+    def test_a_first_start_that_cannot_listen_creates_and_prints_nothing(self):
+        other = self.port + 1
+        with socket.create_server(("127.0.0.1", self.port)), \
+                socket.create_server(("127.0.0.2", other - 1200)):
+            servers = [self.serve("--s3-port", self.port),
+                       self.serve("--s3-port", other, "--host", "127.0.0.2")]
+            for server in servers:
+                self.assertEqual((server.wait(60), server.stdout.read()), (1, ""))
+        for address in (f"127.0.0.1:{self.port}", f"127.0.0.2:{other - 1200}"):
+            self.assertIn(f"cannot listen on {address}: Address already in use", self.read_log())
+        self.assertFalse(self.directory.exists())
+
+    def test_an_invalid_address_names_its_option(self):
+        for option in ("--listen", "--address"):
+            self.assertRegex(self.refuse(self.directory, option, "9000"),
+                             rf'^(predastore: )?{option}: invalid address "9000"')
+
+    def test_the_first_commands_after_a_start(self):
+        self.process = self.serve("--s3-port", self.port)
+        self.read_keys(self.process)
+        self.assertNotIn("failed its last run", self.run_admin("status", "--wait", "60").stdout)
+        words = self.run_admin("env").stdout.split()
+        self.assertEqual(words, ["export", *(f"{name}={value}" for name, value in self.env.items())])
+        grants = [f"--read=bucket{number}" for number in range(9)]
+        self.assertEqual(self.run_admin("key", "create", *grants, "--write=inbox").returncode, 0)
+        self.assertIn("read bucket0, bucket1, bucket2 and 6 more; write inbox",
+                      self.run_admin("key", "ls").stdout)
+
+    @unittest.skipIf(os.geteuid() != 0, "another user needs root")
+    def test_env_shows_the_secret_only_to_the_owner(self):
+        self.process = self.serve("--s3-port", self.port)
+        self.read_keys(self.process)
+        self.end(self.process)
+        self.assertIn(self.env["AWS_SECRET_ACCESS_KEY"], self.run_admin("env").stdout)
+        for directory in (self.base, self.directory):
+            directory.chmod(0o755)
+        program = shutil.copy(BINARY, self.base)  # the build directory may be private
+        done = subprocess.run([program, "env", "--dir", self.directory], user="nobody",
+                              group="nogroup", extra_groups=[], capture_output=True, text=True,
+                              timeout=60)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), done.stderr)
+        self.assertIn("Only root and the file's owner", done.stderr)
 
     def test_a_directory_or_a_configuration(self):
         self.assertIn("exclude each other", self.refuse(self.directory, "--config", "x.toml"))

@@ -268,7 +268,7 @@ class Commands(SiteTest):
         self.assertEqual(contents(self.copy), {"a": b"1", "b": b"2"})
         self.rejects("is rewound", "stop", "--yes")
         self.rejects("differences.*is rewound", "verify")
-        self.rejects("combined with a rewind", "promote", "--no-undelete", "--yes")
+        self.rejects("combined with a rewind", "promote", "--latest", "--yes")
         self.assertNotIn("--latest", self.standby.run("promote", code=2).stderr)
         self.standby.run("resume")
         self.assertEqual(contents(self.copy), {"a": b"ransom"})
@@ -425,8 +425,7 @@ class HeldTime(SiteTest):
 
     def test_latest_keeps_all_that_has_arrived(self) -> None:
         self.assertIn("never had", self.standby.run("promote", "--latest", code=2).stderr)
-        for flag in "--no-undelete", "--latest":
-            self.assertNotIn("undelete_after_ms", self.standby.query("promote", flag, "--yes"))
+        self.assertNotIn("undelete_after_ms", self.standby.query("promote", "--latest", "--yes"))
         self.assertEqual(contents(self.copy, "stuck"), {"index": b"3"})
 
 

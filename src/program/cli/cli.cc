@@ -8,6 +8,7 @@
 
 #include "base/build_name.h"
 #include "cli/commands.h"
+#include "cli/guidance.h"
 #include "cli/json_output.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/terminal.h"
@@ -17,7 +18,7 @@ namespace {
 
 // The sections of the program's help. packaging/manual.py recognizes a title by its last word.
 constexpr std::array kHelpSections = {
-    std::pair{"Server commands", "server run demo config version"},
+    std::pair{"Server commands", "server run demo env config version"},
     std::pair{"Monitoring commands", "health status du trace debug bench"},
     std::pair{"Access commands", "key user group role policy account apply sso"},
     std::pair{"Data commands",
@@ -80,6 +81,7 @@ CommandLine program_commands() {
   add_server_commands(root);
   add_run_command(root);
   add_demo_commands(root);
+  add_env_command(root);
   add_status_command(root);
   add_du_command(root);
   add_trace_command(root);
@@ -120,12 +122,14 @@ CommandLine program_commands() {
       "Commands select their cluster by --config, --dir, PREDASTORE_DEMO_DIR, PREDASTORE_CONFIG,\n"
       "PREDASTORE_DIR, ./predastore-demo, the installed node, or your only running server.\n"
       "PREDASTORE_OPERATOR names the certificate to use. In sizes, GB is 10^9 bytes, and G and\n"
-      "GiB are 2^30. Use --json in scripts, because tables can change.\n\n"
-      "Run `predastore help COMMAND` for the options and examples of a command.\n"
+      "GiB are 2^30, except in `drive add --capacity`. Use --json in scripts, because tables can\n"
+      "change.\n\n"
+      "Run `predastore help COMMAND` for the options and examples of a command.\n\n"
       "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
       "10 degraded, 11 unavailable, 130 interrupted.");
   group_by_task(root);
   add_released_names(root);
+  add_guidance(root);
   root.finish();
   return root;
 }

@@ -4,16 +4,16 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
-#include <array>
 #include <boost/json.hpp>
 #include <cctype>
 #include <list>
 #include <map>
+#include <set>
 #include <sstream>
 
-#include "base/parse.h"
 #include "base/text.h"
 #include "cli/exit_codes.h"
+#include "cli/help_text.h"
 #include "cli/terminal.h"
 #include "config/config.h"
 
@@ -27,11 +27,19 @@ struct Command::Node {
   std::function<int()> action{};
   std::optional<std::vector<std::string>> verbatim_words{};  // from "--" on, if it takes them
   std::string former_group{};
+  std::string usage_note{};
+  // Only the root has these.
+  std::vector<std::string> overview_names{};
+  std::string overview_footer{};
+  std::function<std::string(std::string_view)> advice{};
 
   std::vector<std::string> without_verbatim_words(std::vector<std::string> words);
   void remove_former_group(std::vector<std::string>& words) const;
   void distribute_examples();
   int run_selected() const;
+  const Node& selected() const;
+  std::string command_hint(const CLI::App& group, const std::string& word) const;
+  std::string usage_error_text(const CLI::Error& error) const;
 };
 
 namespace {
@@ -41,70 +49,29 @@ std::string command_path(const CLI::App& command) {
   return parent == nullptr ? command.get_name() : command_path(*parent) + " " + command.get_name();
 }
 
-// By an option's name or its last word. Any other word stands for itself, as in --ca-file FILE.
-constexpr std::array kValueNames = {
-    std::pair{"FILE", "apply certificate config keyring keys of policy settings source-ca token"},
-    std::pair{"DIR", "ca data drive"},
-    std::pair{"PATH", "out"},
-    std::pair{"SIZE", "bytes-per-second capacity limit max quota rate speed than"},
-    std::pair{"DURATION", "after changes deleted for timeout up"},
-    std::pair{"TIME", "at expires to"},
-    std::pair{"ADDRESS", "console listen"},
-    std::pair{"URL", "endpoint webhook"},
-    std::pair{"NAME", "attach env overflow restore skip with"},
-    std::pair{"COUNT", "requests-per-second"},
-    std::pair{"PREFIX", "into"},
-    std::pair{"BUCKET[/PREFIX]", "read write"},
-    std::pair{"KEY=VALUE", "context tag"},
-    std::pair{"CLASS:DAYS", "transition"},
-    std::pair{"DATA+PARITY", "rs"}};
-
-std::string value_name_of(const std::string& option) {
-  std::string word = option.substr(option.rfind('-') + 1);
-  for (const auto& [name, endings] : kValueNames) {
-    if (list_contains(endings, ' ', option) || list_contains(endings, ' ', word)) return name;
-  }
-  for (char& c : word) c = static_cast<char>(std::toupper(c));
-  return word;
+// CLI11 hides the options and commands whose group is empty.
+std::vector<const CLI::App*> visible_commands(const CLI::App& group) {
+  return group.get_subcommands([](const CLI::App* child) { return !child->get_group().empty(); });
 }
 
-// Omits the aliases of commands and options, and replaces CLI11's type TEXT.
-class HelpFormatter final : public CLI::Formatter {
- public:
-  std::string make_subcommand(const CLI::App* command) const override {
-    return fmt::format("  {:<{}}{}\n", command->get_name(), get_column_width() - 2,
-                       command->get_description());
-  }
-  std::string make_option_opts(const CLI::Option* option) const override {
-    constexpr std::string_view kType = " TEXT";
-    std::string text = CLI::Formatter::make_option_opts(option);
-    if (!text.starts_with(kType)) return text;
-    text.erase(0, kType.size());
-    if (text.starts_with(":{")) return fmt::format(" {}", text.substr(1));
-    if (option->get_lnames().empty()) return text;
-    return fmt::format(" {}{}", value_name_of(option->get_lnames().front()), text);
-  }
-  std::string make_option_name(const CLI::Option* option, bool /*is_positional*/) const override {
-    if (option->get_snames().empty() || option->get_lnames().empty()) return option->get_name();
-    return fmt::format("-{},{}", option->get_snames().front(), option->get_name());
-  }
-};
-
-// Suggests a command of `group` for the unknown `word`, or else lists the few of a subgroup.
-std::string command_hint(const CLI::App& group, const std::string& word) {
-  const std::map<std::string, std::string> synonyms{{"add", "create"}, {"delete", "rm"},
-                                                    {"remove", "rm"},  {"get", "show"},
-                                                    {"info", "show"},  {"update", "set"}};
+std::vector<std::string> visible_names(const std::set<CLI::Option*>& options) {
   std::vector<std::string> names;
-  for (const CLI::App* child : group.get_subcommands(nullptr)) {
-    if (!child->get_group().empty()) names.push_back(child->get_name());
+  for (const CLI::Option* const option : options) {
+    if (!option->get_group().empty()) names.push_back(option->get_name());
   }
-  auto meant = word.size() < 3 ? std::nullopt : node::did_you_mean(word, names);
-  if (synonyms.contains(word) && std::ranges::count(names, synonyms.at(word)) > 0)
-    meant = synonyms.at(word);
-  if (meant) return fmt::format("\nDid you mean `{} {}`?", command_path(group), *meant);
-  if (group.get_parent() == nullptr && !word.empty()) return {};
-  return fmt::format("\nCommands: {}", fmt::join(names, ", "));
+  std::ranges::sort(names);
+  return names;
+}
+
+// The commands below the groups of `root` that are named `word`, in backticks.
+std::vector<std::string> nested_commands_named(const CLI::App& root, const std::string& word) {
+  std::vector<std::string> found;
+  for (const CLI::App* const group : visible_commands(root)) {
+    for (const CLI::App* const command : visible_commands(*group)) {
+      if (command->get_name() == word) found.push_back("`" + command_path(*command) + "`");
+    }
+  }
+  return found;
 }
 
 // Rewords CLI11's errors about the number of values. It also lists extra words in reverse order.
@@ -127,27 +94,20 @@ std::string plain_error_text(const CLI::App& command, const CLI::Error& error) {
   return fmt::format("{} needs one of these values: {}", subject, choices);
 }
 
-std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
-  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
-  std::string text = plain_error_text(*command, error);
-  if (command->get_require_subcommand_min() > 0) {
-    const std::vector<std::string> rest = command->remaining();
-    const std::string word = rest.empty() || rest.front().starts_with('-') ? "" : rest.front();
-    if (!word.empty()) text = fmt::format("Unknown command \"{}\"", printable(word));
-    text += command_hint(*command, word);
-  }
-  return fmt::format("{}\nRun `{} --help` for more information.\n", text, command_path(*command));
-}
+struct UnknownCommand {
+  const CLI::App* group;
+  std::string word;
+};
 
 // CLI11 prints the help of the last known command and ignores the words after it.
-std::optional<std::string> first_unknown_command(const CLI::App& root,
-                                                 const std::vector<std::string>& words) {
+std::optional<UnknownCommand> first_unknown_command(const CLI::App& root,
+                                                    const std::vector<std::string>& words) {
   const CLI::App* group = &root;
   for (const std::string& word : words) {
     if (word.starts_with('-') || group->get_subcommands({}).empty()) break;
     const auto found =
         group->get_subcommands([&](const CLI::App* command) { return command->check_name(word); });
-    if (found.empty()) return word;
+    if (found.empty()) return UnknownCommand{group, word};
     group = found.front();
   }
   return std::nullopt;
@@ -162,8 +122,12 @@ void add_common_spellings(CLI::App& parent) {
         output->clear();
         output->add_result(std::string{"json"})->run_callback();
       };
-      command->add_flag_callback("--json", select_json, "Print JSON, as --output json");
+      command->add_flag_callback("--json", select_json,
+                                 output->get_description().ends_with("per line")
+                                     ? "Print one JSON object per line, as --output json"
+                                     : "Print JSON, as --output json");
     }
+    if (output != nullptr) output->group("");
     add_common_spellings(*command);
   }
 }
@@ -179,26 +143,45 @@ void reject_empty_locations(CLI::App& parent) {
   }
 }
 
-// CLI11 hides the options and commands whose group is empty.
+boost::json::object describe_option(const CLI::Option& option) {
+  const bool is_flag = option.get_items_expected_max() == 0;
+  const DeclaredOption declared{
+      .name = option.get_name(),
+      .short_name = option.get_snames().empty() ? "" : "-" + option.get_snames().front(),
+      .type = is_flag ? "" : option.get_type_name(),
+      .description = option.get_description(),
+      .fallback = is_flag ? "" : option.get_default_str(),
+      .variable = option.get_envname(),
+      .needs = visible_names(option.get_needs()),
+      .excludes = visible_names(option.get_excludes()),
+      .is_required = option.get_required(),
+      .is_repeatable = option.get_expected_max() > 1};
+  const bool is_common =
+      declared.name == "--json" || declared.description.starts_with("Select the cluster by");
+  return {{"name", declared.name},         {"description", declared.description},
+          {"type", declared.type},         {"term", option_term(declared)},
+          {"help", option_text(declared)}, {"common", is_common}};
+}
+
 boost::json::object describe_command(const CLI::App& command) {
+  std::string usage = command_path(command) + " [OPTIONS]";
   boost::json::array options;
   for (const CLI::Option* const option : command.get_options()) {
     if (option->get_group().empty() || option == command.get_help_ptr()) continue;
-    const bool is_flag = option->get_items_expected_max() == 0;
-    options.push_back(boost::json::object{{"name", option->get_name()},
-                                          {"description", option->get_description()},
-                                          {"type", is_flag ? "" : option->get_type_name()},
-                                          {"default", is_flag ? "" : option->get_default_str()},
-                                          {"variable", option->get_envname()},
-                                          {"required", option->get_required()},
-                                          {"repeatable", option->get_expected_max() > 1}});
+    const boost::json::value& added = options.emplace_back(describe_option(*option));
+    if (!option->get_positional()) continue;
+    const auto term = boost::json::value_to<std::string>(added.at("term"));
+    usage += option->get_required() ? " " + term : " [" + term + "]";
   }
   boost::json::array commands;
-  for (const CLI::App* const child : command.get_subcommands(nullptr)) {
-    if (!child->get_group().empty()) commands.push_back(describe_command(*child));
-  }
+  for (const CLI::App* const child : visible_commands(command))
+    commands.push_back(describe_command(*child));
+  if (!commands.empty())
+    usage += command.get_require_subcommand_min() > 0 ? " COMMAND" : " [COMMAND]";
   return {{"name", command_path(command)},
           {"description", command.get_description()},
+          {"section", command.get_group()},
+          {"usage", usage},
           {"footer", command.get_footer()},
           {"options", options},
           {"commands", commands}};
@@ -242,6 +225,13 @@ Option Option::range(unsigned min, unsigned max) {
 }
 
 Option Option::one_of(std::vector<std::string> choices) {
+  // An apply file has true and false for the same settings.
+  if (choices == std::vector<std::string>{"on", "off"}) {
+    option_->transform([](const std::string& value) -> std::string {
+      if (value == "true") return "on";
+      return value == "false" ? "off" : value;
+    });
+  }
   return Option{option_->check(CLI::IsMember(std::move(choices)))};
 }
 
@@ -258,7 +248,13 @@ Option Option::binary_size() {
     for (char& c : size) c = c == 'i' ? c : static_cast<char>(std::toupper(c));
     // Released scripts rely on binary units. Without its "B", every unit is binary.
     const auto bytes = parse_size(size.ends_with('B') ? size.substr(0, size.size() - 1) : size);
-    return bytes ? std::to_string(*bytes) : size;
+    if (!bytes) return size;
+    if (const auto decimal = parse_size(size); decimal && *decimal != *bytes)
+      fmt::print(stderr,
+                 "note: this option reads {0} as {1}iB, which is {2} bytes. For {0} in powers of "
+                 "1000, as on the label of a disk, specify {3}\n",
+                 size, size.substr(0, size.size() - 1), *bytes, *decimal);
+    return std::to_string(*bytes);
   });
   return value_name("SIZE");
 }
@@ -268,7 +264,7 @@ Option Option::value_name(const char* name) { return Option{option_->type_name(n
 Command Command::command(Text name, Text help) {
   Node& child = node_->children.emplace_back();
   child.app = node_->app->add_subcommand(std::string{name}, std::string{help});
-  child.app->footer(std::string{});  // CLI11 has copied the parent's
+  child.app->footer(std::string{})->group("Commands");  // CLI11 has copied the parent's
   return Command{&child};
 }
 
@@ -279,6 +275,13 @@ Command Command::group(Text name, Text help) {
 }
 
 void Command::footer(Text text) { node_->app->footer(std::string{text}); }
+
+void Command::when_to_use(Text note) {
+  const std::string rest = node_->app->get_footer();
+  node_->usage_note = note;
+  footer(fmt::format("{}{}{}", note, rest.empty() ? "" : "\n\n", rest));
+}
+
 void Command::list_under(Text title) { node_->app->group(std::string{title}); }
 void Command::released_as(Text name) { node_->app->alias(std::string{name}); }
 void Command::released_under(Text group) { node_->former_group = group; }
@@ -420,6 +423,61 @@ int Command::Node::run_selected() const {
   return action();
 }
 
+const Command::Node& Command::Node::selected() const {
+  for (const Node& child : children) {
+    if (child.app->parsed()) return child.selected();
+  }
+  return *this;
+}
+
+// Suggests a command for the unknown `word` of `group`, or else lists the few of a subgroup.
+std::string Command::Node::command_hint(const CLI::App& group, const std::string& word) const {
+  constexpr std::size_t kSuggestionsMax = 3;
+  const std::map<std::string, std::string> synonyms{{"add", "create"}, {"delete", "rm"},
+                                                    {"remove", "rm"},  {"get", "show"},
+                                                    {"info", "show"},  {"update", "set"}};
+  const std::string typed = (command_path(group) + " " + word).substr(app->get_name().size() + 1);
+  if (const std::string text = advice ? advice(typed) : ""; !text.empty())
+    return wrapped_text(text);
+  const bool is_root = &group == app;
+  const auto nested = is_root ? nested_commands_named(group, word) : std::vector<std::string>{};
+  if (!nested.empty() && nested.size() <= kSuggestionsMax)
+    return wrapped_text(fmt::format("Did you mean {}?", fmt::join(nested, " or ")));
+  if (!nested.empty()) return fmt::format("Name a group first, as in {}.", nested.front());
+  std::vector<std::string> names;
+  for (const CLI::App* const child : visible_commands(group)) names.push_back(child->get_name());
+  auto meant = word.size() < 3 ? std::nullopt : node::did_you_mean(word, names);
+  if (synonyms.contains(word) && std::ranges::count(names, synonyms.at(word)) > 0)
+    meant = synonyms.at(word);
+  if (meant) return fmt::format("Did you mean `{} {}`?", command_path(group), *meant);
+  if (is_root) return fmt::format("`{} help --all` lists all commands.", app->get_name());
+  return fmt::format("Commands: {}", fmt::join(names, ", "));
+}
+
+std::string Command::Node::usage_error_text(const CLI::Error& error) const {
+  const Node& last = selected();
+  const CLI::App& command = *last.app;
+  const auto code = static_cast<CLI::ExitCodes>(error.get_exit_code());
+  const std::vector<std::string> rest = command.remaining();
+  const std::string word = rest.empty() || rest.front().starts_with('-') ? "" : rest.front();
+  std::string text = plain_error_text(command, error);
+  if (command.get_require_subcommand_min() > 0 || (!last.children.empty() && !word.empty())) {
+    if (!word.empty())
+      text = fmt::format("Unknown command \"{}\"", printable(word));
+    else if (&last == this && rest.empty() && !overview_names.empty())
+      return overview_text(describe_command(command), overview_names, overview_footer);
+    text += "\n" + command_hint(command, word);
+  } else if (last.verbatim_words && code == CLI::ExitCodes::ExtrasError) {
+    text += fmt::format(
+        "\nIf it belongs to your command, put -- before that command:\n"
+        "    {} [OPTIONS] -- COMMAND [ARGUMENT...]",
+        command_path(command));
+  } else if (!last.usage_note.empty() && code == CLI::ExitCodes::RequiredError) {
+    text += "\n" + wrapped_text(last.usage_note);
+  }
+  return fmt::format("{}\nRun `{} --help` for more information.\n", text, command_path(command));
+}
+
 CommandLine::CommandLine() : Command(nullptr), root_(std::make_shared<Node>()) {
   node_ = root_.get();
   root_->app = static_cast<CLI::App*>(keep(std::make_shared<CLI::App>()));
@@ -427,9 +485,16 @@ CommandLine::CommandLine() : Command(nullptr), root_(std::make_shared<Node>()) {
 
 CommandLine::CommandLine(Text name, Text help, const std::string& version_text) : CommandLine() {
   root_->app->name(std::string{name})->description(std::string{help})->require_subcommand(1);
-  root_->app->formatter(std::make_shared<HelpFormatter>());
-  root_->app->failure_message(usage_error_text);
-  root_->app->set_version_flag("--version", version_text);
+  root_->app->set_version_flag("--version", version_text, "Print the version");
+}
+
+void CommandLine::overview(std::vector<std::string> names, Text footer) {
+  root_->overview_names = std::move(names);
+  root_->overview_footer = footer;
+}
+
+void CommandLine::advise_with(std::function<std::string(std::string_view)> advice) {
+  root_->advice = std::move(advice);
 }
 
 void CommandLine::finish() {
@@ -450,19 +515,33 @@ Result<void> CommandLine::parse(const std::vector<std::string>& words) {
 }
 
 int CommandLine::run(std::vector<std::string> words) {
+  const auto is_help = [](const std::string& word) {
+    return word == "help" || word == "--help" || word == "-h";
+  };
+  const bool wants_all = words.size() == 2 && is_help(words[0]) && words[1] == "--all";
+  if (wants_all) words.pop_back();
   const bool wants_help = !words.empty() && words.front() == "help";
   if (wants_help) words.erase(words.begin());
   root_->remove_former_group(words);
   if (wants_help) {
-    if (const auto word = first_unknown_command(*root_->app, words))
-      return fail(kExitUsage, fmt::format("unknown command \"{}\". `{} help` lists the commands",
-                                          *word, name()));
+    if (const auto unknown = first_unknown_command(*root_->app, words))
+      return fail(kExitUsage, fmt::format("unknown command \"{}\"\n{}", unknown->word,
+                                          root_->command_hint(*unknown->group, unknown->word)));
     words.emplace_back("--help");
   }
   try {
     parse_words(*root_->app, root_->without_verbatim_words(words));
+  } catch (const CLI::CallForHelp&) {
+    const Node& last = root_->selected();
+    const boost::json::object command = describe_command(*last.app);
+    fmt::print("{}", wants_all || last.overview_names.empty()
+                         ? help_text(command)
+                         : overview_text(command, last.overview_names, last.overview_footer));
+    return kExitOk;
   } catch (const CLI::ParseError& error) {
-    return root_->app->exit(error) == 0 ? kExitOk : kExitUsage;
+    if (error.get_exit_code() == 0) return root_->app->exit(error);  // --version
+    fmt::print(stderr, "{}", root_->usage_error_text(error));
+    return kExitUsage;
   }
   return root_->run_selected();
 }

@@ -68,6 +68,7 @@ class Command {
   // A paragraph that starts with the line "EXAMPLES" has one example per line, indented by four
   // spaces. A subcommand without examples gets those that invoke it.
   void footer(Text text);
+  void when_to_use(Text note);      // precedes the footer, and follows a missing required option
   void list_under(Text title);      // in the parent's help; an empty title hides the command
   void released_as(Text name);      // a hidden alias
   void released_under(Text group);  // `GROUP NAME` is a hidden alias of this top-level command
@@ -113,7 +114,7 @@ class Command {
     });
     return added;
   }
-  Option on_off(Text name, std::optional<bool>& field, Text help);
+  Option on_off(Text name, std::optional<bool>& field, Text help);  // also accepts true and false
   Option flag(Text name, bool& field, Text help);
   // Without the flag the request omits the field.
   Option flag(Text name, std::optional<bool>& field, Text help, bool value = true);
@@ -137,7 +138,7 @@ class Command {
   std::vector<Command> subcommands() const;
   std::vector<std::string> examples() const;
   bool is_invoked_by(const std::string& example) const;
-  boost::json::object schema() const;  // the input of tools/generate_reference.py
+  boost::json::object schema() const;  // the input of the help and of tools/generate_reference.py
 
  private:
   friend class CommandLine;
@@ -162,8 +163,15 @@ class CommandLine : public Command {
   CommandLine();  // for options without subcommands
   CommandLine(Text name, Text help, const std::string& version_text);
 
+  // Limits `--help` to these commands and this footer. `help --all` prints the complete help.
+  void overview(std::vector<std::string> names, Text footer);
+  // `advice` gets the words of an unknown command, and returns what to use or an empty string.
+  void advise_with(std::function<std::string(std::string_view)> advice);
+
   // Call it after the last declaration. Distributes the examples, and adds --json to every command
-  // that has --output and the alias `list` to every `ls`. Rejects an empty --dir or --config.
+  // that has --output, which it hides, and the alias `list` to every `ls`. Rejects an empty --dir
+  // or
+  // --config.
   void finish();
   // Neither converts nor runs anything. `words` follow the program's name.
   Result<void> parse(const std::vector<std::string>& words);

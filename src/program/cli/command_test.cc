@@ -72,6 +72,23 @@ TEST_F(CommandTest, only_given_options_set_optional_fields) {
   EXPECT_EQ(is_public, false);
   EXPECT_EQ(groups, (Strings{"a", "b"}));
   EXPECT_EQ(execute({"set", "--sweep", "yes"}), kExitUsage);
+  EXPECT_EQ(execute({"set", "--sweep", "true"}), kHasRun);
+  EXPECT_EQ(sweep, true);
+  EXPECT_EQ(execute({"set", "--sweep", "false"}), kHasRun);
+  EXPECT_EQ(sweep, false);
+}
+
+TEST_F(CommandTest, a_decimal_unit_that_is_read_as_binary_gets_a_note) {
+  std::uint64_t bytes = 0;
+  set_.option("--capacity", bytes, "").binary_size();
+  EXPECT_EQ(execute({"set", "--capacity", "1TB"}), kHasRun);
+  EXPECT_EQ(bytes, std::uint64_t{1} << 40);
+  EXPECT_TRUE(errors_.contains("reads 1TB as 1TiB") && errors_.ends_with(" 1000000000000\n"))
+      << errors_;
+  for (const char* size : {"1TiB", "1T", "1099511627776"}) {
+    EXPECT_EQ(execute({"set", "--capacity", size}), kHasRun);
+    EXPECT_EQ(errors_, "") << size;
+  }
 }
 
 TEST_F(CommandTest, an_empty_value_is_omitted_kept_or_rejected_as_declared) {

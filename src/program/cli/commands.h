@@ -22,6 +22,7 @@ void add_demo_commands(Command& root);
 void add_drive_commands(Command& root);
 void add_drive_tools(Command& root);
 void add_du_command(Command& root);
+void add_env_command(Command& root);
 void add_growth_commands(Command& root);
 void add_heal_commands(Command& root);
 void add_scrub_commands(Command& root);

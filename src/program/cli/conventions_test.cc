@@ -62,10 +62,10 @@ TEST(Conventions, every_example_parses) {
 
 TEST(Conventions, every_command_belongs_to_a_task) {
   ::testing::internal::CaptureStdout();
-  EXPECT_EQ(run({"help"}), 0);
+  EXPECT_EQ(run({"help", "--all"}), 0);
   const std::string help = ::testing::internal::GetCapturedStdout();
   EXPECT_NE(help.find("Server commands:"), std::string::npos) << help;
-  EXPECT_EQ(help.find("Subcommands:"), std::string::npos) << help;
+  EXPECT_EQ(help.find("\nCommands:"), std::string::npos) << help;
 }
 
 TEST(Conventions, sizes_have_decimal_or_binary_units_and_fractions) {

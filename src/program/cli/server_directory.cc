@@ -208,6 +208,7 @@ Result<node::Config> prepare_node(ServerSettings settings) {
   PREDA_TRY(std::optional<procedures::StartPlan> plan,
             procedures::plan_start(survey, directories, pools));
   if (!plan) {
+    PREDA_CHECK(check_ports_of_new_node(settings));
     if (directories != named && !settings.startup.minio.conversion_plan) {
       PREDA_CHECK(plan_first_start(settings, named));
     }

@@ -1,6 +1,8 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "cli/access/access_options.h"
 #include "cli/access/inputs.h"
@@ -45,6 +47,26 @@ Reply<api::KeyList> fetch_access_keys(const ClusterChoice& cluster) {
   return reply;
 }
 
+// Keeps every kind of access, as in "read a, b, c and 40 more; administration".
+std::string shortened_access(std::string_view summary) {
+  constexpr std::size_t kScopesMax = 3;
+  const auto split = [](std::string_view text, std::string_view separator) {
+    std::vector<std::string> parts;
+    for (const auto part : std::views::split(text, separator))
+      parts.emplace_back(part.begin(), part.end());
+    return parts;
+  };
+  std::vector<std::string> kinds = split(summary, "; ");
+  for (std::string& kind : kinds) {
+    const std::vector<std::string> scopes = split(kind, ", ");
+    if (scopes.size() <= kScopesMax + 1 || kind.contains("all buckets")) continue;
+    kind =
+        fmt::format("{} and {} more", fmt::join(scopes.begin(), scopes.begin() + kScopesMax, ", "),
+                    scopes.size() - kScopesMax);
+  }
+  return fmt::to_string(fmt::join(kinds, "; "));
+}
+
 void print_keys(const api::KeyList& list) {
   Table table{"ID",    "STATE",  "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)",
               "OWNER", "ACCESS", "DESCRIPTION"};
@@ -52,8 +74,13 @@ void print_keys(const api::KeyList& list) {
   for (const api::Key& key : list.keys)
     table.add(key.access_key_id, key_state_text(key, now_ms), time_text(key.created_ms),
               time_text(key.secret_changed_ms), time_text(key.expires_ms.value_or(0)),
-              key_owner_text(key), key_access_text(key), key.description);
+              key_owner_text(key), shortened_access(key_access_text(key)), key.description);
   table.print();
+  const auto is_shortened = [](const api::Key& key) {
+    return shortened_access(key_access_text(key)) != key_access_text(key);
+  };
+  if (std::ranges::any_of(list.keys, is_shortened))
+    fmt::print(stderr, "note: `predastore key show ID` lists all buckets of a key\n");
 }
 
 int key_list(const AccessArguments& given, const std::string& account) {

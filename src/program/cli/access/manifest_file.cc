@@ -61,7 +61,14 @@ class ManifestTable {
   std::optional<std::string> text(const char* key) {
     return exact<std::string>(key, "a string in quotes");
   }
-  std::optional<bool> flag(const char* key, const char* expected = "true or false") {
+  // The command line has on and off for the same settings.
+  std::optional<bool> flag(const char* key) {
+    const std::string word = table_[key].value_or(std::string{});
+    if (word != "on" && word != "off") return boolean(key, "true or false");
+    known_.emplace_back(key);
+    return word == "on";
+  }
+  std::optional<bool> boolean(const char* key, const char* expected) {
     return exact<bool>(key, expected);
   }
 
@@ -444,7 +451,7 @@ std::optional<std::vector<wire::CorsRule>> read_cors_rules(ManifestTable& table)
 // A single string is not a folder, because "false" would then publish one.
 void read_public_access(ManifestTable& table, wire::BucketSettings& bucket) {
   if (!table.has_array("public")) {
-    bucket.is_public = table.flag("public", R"(true or false, or folders such as ["images/"])");
+    bucket.is_public = table.boolean("public", R"(true or false, or folders such as ["images/"])");
     return;
   }
   bucket.public_folders = table.list("public");

@@ -37,6 +37,15 @@ TEST(ManifestFile, omitted_settings_stay_absent_and_empty_ones_clear) {
             R"({"a":{},"b":{"policy":"","groups":[],"bytes_per_second":1024}})");
 }
 
+TEST(ManifestFile, on_and_off_are_booleans_except_for_public_access) {
+  EXPECT_EQ(
+      encode_json(parse_test_manifest("[buckets.abc]\nversioning='on'\nobject_lock='off'").value()),
+      encode_json(
+          parse_test_manifest("[buckets.abc]\nversioning=true\nobject_lock=false").value()));
+  EXPECT_FALSE(parse_test_manifest("[buckets.abc]\nversioning = 'yes'"));
+  EXPECT_FALSE(parse_test_manifest("[buckets.abc]\npublic = 'on'"));
+}
+
 TEST(ManifestFile, a_file_without_notifications_has_no_field_that_older_servers_reject) {
   EXPECT_EQ(encode_json(parse_test_manifest("[buckets.abc]").value()),
             R"({"policies":{},"groups":{},"users":{},"keys":{},"buckets":{"abc":{}},)"

@@ -175,7 +175,7 @@ void add_bench_command(Command& root) {
       "    predastore bench get --endpoint http://127.0.0.1:9000 --size 4KiB --concurrency 64\n"
       "    predastore bench mixed --size 4KiB:70,1MiB:30 --requests-per-second 500\n"
       "    predastore bench put --duration 60s --concurrency 2000 --timeout 1s --each-second\n"
-      "    predastore bench list --objects 100000 --size 0 --output json\n\n"
+      "    predastore bench list --objects 100000 --size 0 --json\n\n"
       "SEE ALSO\n"
       "  predastore demo, docs/reference/performance.md");
 }

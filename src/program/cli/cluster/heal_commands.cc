@@ -179,7 +179,7 @@ void add_heal_commands(Command& root) {
       "drive's time; see `predastore cluster set --drive-speed`.\n\n"
       "EXAMPLES\n"
       "    predastore heal status\n"
-      "    predastore heal lost --output json\n"
+      "    predastore heal lost --json\n"
       "    predastore heal start\n"
       "    predastore heal pause\n"
       "    predastore heal resume\n"

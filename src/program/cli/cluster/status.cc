@@ -9,9 +9,11 @@
 #include <map>
 #include <thread>
 
+#include "base/shell_word.h"
 #include "cli/bench/options.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/cluster/cluster_lookup.h"
 #include "cli/cluster/status_screen.h"
 #include "cli/cluster/status_space.h"
 #include "cli/cluster/status_view.h"
@@ -237,7 +239,8 @@ int print_cluster_status(const ClusterChoice& cluster, const node::Config& confi
     while (!json.empty() && json.back() == '\n') json.pop_back();
     fmt::print("{}\n", printable_json(json));
   } else {
-    fmt::print("{}", status_text(json, shows_all));
+    const auto location = locate_cluster(cluster.config_file, cluster.directory);
+    fmt::print("{}", status_text(json, shows_all, location ? location->demo_directory : ""));
   }
   return exit_code_of(answer.state);
 }
@@ -353,6 +356,25 @@ api::Problem problem_of_silence(const std::string& reason) {
           .resource = "cluster"};
 }
 
+// The nodes of a demo, n1, n2 and so on, are not services.
+void advise_for_demo(api::Problem& problem, const std::string& directory) {
+  if (problem.code != "node_down" || problem.consequence) return;
+  const std::string path = shell_word(directory);
+  if (!problem.node) {
+    problem.next_step =
+        fmt::format("Start the demo, and read {}/n*/server.log if that fails.", path);
+    problem.command = fmt::format("predastore demo --detach --dir {}", path);
+  } else if (const std::string& node = *problem.node;
+             node.size() > 1 && node[0] == 'n' &&
+             node.find_first_not_of("0123456789", 1) == std::string::npos) {
+    problem.next_step = fmt::format(
+        "Start the node, and read {}/{}/server.log if that fails. If it is paused, use `demo "
+        "resume` instead.",
+        path, node);
+    problem.command = fmt::format("predastore demo start {} --dir {}", node.substr(1), path);
+  }
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -360,7 +382,8 @@ std::string status_json(const node::Config& config, const StatusAnswer& answer) 
                        answer.warnings);
 }
 
-std::string status_text(const std::string& text, bool shows_all) {
+std::string status_text(const std::string& text, bool shows_all,
+                        const std::string& demo_directory) {
   api::Status all;
   if (!decode_json(text, all, {.filter = printable}))
     return "the admin API returned invalid JSON\n";
@@ -405,6 +428,9 @@ std::string status_text(const std::string& text, bool shows_all) {
   out += membership_lines(all);
   out += upgrade_line(all);
   if (is_silent && !all.reasons.empty()) all.problems = {problem_of_silence(all.reasons.front())};
+  if (!demo_directory.empty()) {
+    for (api::Problem& problem : all.problems) advise_for_demo(problem, demo_directory);
+  }
   return status_screen(out, all, shows_all);
 }
 
@@ -425,7 +451,7 @@ void add_status_command(Command& root) {
       "EXAMPLES\n"
       "    predastore status\n"
       "    predastore status --wait 120\n"
-      "    predastore status --output json --dir /tmp/five | jq .failures_left\n"
+      "    predastore status --json --dir /tmp/five | jq .failures_left\n"
       "    predastore status --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n"
       "  predastore du, predastore health mute, predastore debug bundle");

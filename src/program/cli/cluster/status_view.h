@@ -66,7 +66,8 @@ void alternate_by_reachability(std::vector<node::NodeEntry>& nodes, const NodeVi
 // The entry of the node that sent `view`. Its name is its id if the node does not list itself.
 node::NodeEntry responder_of(const NodeView& view);
 
-// A status response as `predastore status` prints it.
-std::string status_text(const std::string& json, bool shows_all = false);
+// A status response as `predastore status` prints it. The advice for a demo names its commands.
+std::string status_text(const std::string& json, bool shows_all = false,
+                        const std::string& demo_directory = {});
 
 }  // namespace predastore::cli

@@ -33,6 +33,18 @@ TEST(StatusView, the_status_of_another_node_names_the_standing_of_the_own_one) {
   EXPECT_THAT(status_text(own.json), HasSubstr("the state of the cluster is unknown"));
 }
 
+TEST(StatusView, a_stopped_node_of_a_demo_is_not_a_service) {
+  const admin::api::Problem down{.code = "node_down",
+                                 .severity = "error",
+                                 .command = "systemctl start predastore",
+                                 .node = "n2"};
+  const std::string json = view(1, {.state = "degraded", .problems = {down}}).json;
+  EXPECT_THAT(status_text(json), HasSubstr("systemctl start"));
+  EXPECT_THAT(status_text(json, false, "my demo"),
+              HasSubstr("predastore demo start 2 --dir 'my demo'\n"));
+  EXPECT_THAT(status_text(json, false, "my demo"), ::testing::Not(HasSubstr("systemctl")));
+}
+
 TEST(StatusView, a_node_without_a_working_drive_shows_no_usage) {
   const admin::api::NodeStatus node{.state = "up", .used_bytes = 145 << 20};
   EXPECT_THAT(status_text(view(1, {.state = "degraded", .nodes = {node}}).json),

@@ -157,9 +157,9 @@ void add_nodes(Command& root) {
   node.footer(
       "EXAMPLES\n"
       "    predastore node ls\n"
-      "    predastore node add n4 --ca ca --host 10.0.0.4 --out n4\n"
       "    predastore node token n4 --host 10.0.0.4 --out n4.token\n"
       "    predastore node join --token n4.token    # on the new machine\n"
+      "    predastore node add n4 --ca ca --host 10.0.0.4 --out n4\n"
       "    predastore node maintenance n2 on\n"
       "    predastore node drain n2\n"
       "    predastore node activate n2\n"
@@ -284,8 +284,8 @@ void add_ring(Command& root) {
   apply.runs(apply_ring, request);
   apply.option("--sum", request.sum,
                "Apply only if the staged changes have this checksum from `ring show`");
-  apply.option_as<std::uint32_t>("--staged-version,--version", request.version,
-                                 "Identify the staged changes by version instead of --sum");
+  apply.option_as<std::uint32_t>("--version", request.version, "")
+      .hidden();  // released before --sum
   add_consent_options(apply, request);
 
   ClusterCommand{ring, "revert", "Discard the staged changes"}.sends(api::kRevertRing,

@@ -186,7 +186,7 @@ void add_drive_commands(Command& root) {
   auto& call = send_drive_call(add, DriveVerb::add, "Directory on the new disk");
   add.option("--capacity", call.capacity_bytes,
              "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
-             "In this option, GB and TB are powers of 1024 too")
+             "In this option alone, GB means GiB and TB means TiB")
       .binary_size();
   add.option("--pool", call.pool, "Put the drive into this pool, such as hdd");
   send_drive_call({drive, "replace", "Use the disk that is mounted in place of a failed drive"},

@@ -1,9 +1,13 @@
 #include "cli/server/free_ports.h"
 
+#include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <cstring>
+#include <memory>
 #include <utility>
 
 namespace predastore::cli {
@@ -41,6 +45,14 @@ class LoopbackSocket {
   sockaddr_in address_{};
 };
 
+// The errno of binding to `address` as a server does, or 0.
+int bind_error_at(const addrinfo& address) {
+  const Descriptor probe{::socket(address.ai_family, address.ai_socktype | SOCK_CLOEXEC, 0)};
+  const int on = 1;
+  (void)::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  return ::bind(probe.get(), address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
+}
+
 }  // namespace
 
 // Reuse is allowed only after binding, so that two reservations never get the same port.
@@ -63,6 +75,30 @@ bool is_port_in_use(std::uint16_t port) {
   LoopbackSocket tcp{SOCK_STREAM}, udp{SOCK_DGRAM};
   tcp.allow_reuse();  // as the server does, to disregard closed connections
   return (!tcp.bind(port) || !udp.bind(port)) && errno == EADDRINUSE;
+}
+
+Result<void> check_can_listen(const HostPort& address, int socket_type) {
+  constexpr int kReleasePollMs = 50;
+  constexpr int kReleaseWaitMs = 5000;
+  addrinfo hints{};
+  hints.ai_socktype = socket_type;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) !=
+      0)
+    return {};
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner{found, ::freeaddrinfo};
+  const addrinfo* chosen = found;  // a server prefers IPv4
+  while (chosen != nullptr && chosen->ai_family != AF_INET) chosen = chosen->ai_next;
+  if (chosen == nullptr) chosen = found;
+  int number = bind_error_at(*chosen);
+  for (int waited_ms = 0; number == EADDRINUSE && waited_ms < kReleaseWaitMs;
+       waited_ms += kReleasePollMs) {
+    ::poll(nullptr, 0, kReleasePollMs);
+    number = bind_error_at(*chosen);
+  }
+  if (number != EADDRINUSE && number != EACCES) return {};
+  return make_error(ErrorCode::Io,
+                    "cannot listen on " + address.to_string() + ": " + std::strerror(number));
 }
 
 }  // namespace predastore::cli

@@ -1,6 +1,7 @@
 #include "cli/server/new_node.h"
 
 #include <fmt/format.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -137,11 +138,14 @@ Result<void> check_file_system_size(std::filesystem::path directory) {
                   directory.string(), size_text(capacity_bytes)));
 }
 
-// Nobody has named the derived ports of a single node on loopback. If the S3 port is in use too,
-// the start fails, and the other ports must follow the next --s3-port.
+// Nobody has named the derived ports of a single node on loopback.
+bool may_replace_ports(const procedures::NodeAddress& address) {
+  return list_contains("127.0.0.1 localhost", ' ', address.host);
+}
+
+// If the S3 port is in use too, the other ports must follow the next --s3-port.
 Result<void> replace_used_ports(procedures::NodeAddress& address) {
-  if (!list_contains("127.0.0.1 localhost", ' ', address.host) || is_port_in_use(address.s3_port))
-    return {};
+  if (!may_replace_ports(address) || is_port_in_use(address.s3_port)) return {};
   PortReservations ports;
   for (std::uint16_t* const port : {&address.cluster_port, &address.admin_port}) {
     if (!is_port_in_use(*port)) continue;
@@ -209,6 +213,22 @@ Result<void> print_new_node(const procedures::FirstNode& created, node::Config c
 }
 
 }  // namespace
+
+Result<void> check_ports_of_new_node(const ServerSettings& settings) {
+  const procedures::NodeAddress address = first_address(settings);
+  const std::string host{settings.listen ? settings.listen->host : host_part(address.host)};
+  Result<void> usable = check_can_listen({host, address.s3_port}, SOCK_STREAM);
+  // A node with a declared key prints no credentials, and its next start resumes the first one.
+  if (!may_replace_ports(address) && settings.peers.empty() && !settings.startup.root_key) {
+    if (usable) usable = check_can_listen({host, address.admin_port}, SOCK_STREAM);
+    if (usable) usable = check_can_listen({host, address.cluster_port}, SOCK_DGRAM);
+  }
+  if (usable) return {};
+  return make_error(usable.error().code,
+                    usable.error().detail +
+                        ". Nothing was created. If a server is running already, see `predastore "
+                        "status`; otherwise select another port with --s3-port");
+}
 
 Result<node::Config> create_node(const ServerSettings& settings, procedures::DriveSurvey& survey,
                                  const std::vector<std::string>& directories,

@@ -4,10 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <cerrno>
+#include <filesystem>
 
+#include "base/parse.h"
 #include "cli/access/policy_warnings.h"
 #include "cli/bench/options.h"
 #include "cli/commands.h"
+#include "cli/guidance.h"
+#include "cli/help_text.h"
 #include "cli/joining/cluster_init.h"
 #include "cli/server/drive_urls.h"
 #include "cli/server/health_check.h"
@@ -22,7 +26,37 @@
 namespace predastore::cli {
 namespace {
 
+// `server stop` must not create a cluster in ./stop. A node that is stored there still starts.
+Result<void> check_not_a_verb(const std::string& directory) {
+  constexpr const char* kVerbs =
+      "add check create delete down env health help info init kill list log logs ls reload remove "
+      "restart rm run serve setup show shutdown start status stop up update upgrade version";
+  if (!list_contains(kVerbs, ' ', directory)) return {};
+  std::error_code error;
+  if (std::filesystem::exists(directory, error) && !std::filesystem::is_empty(directory, error))
+    return {};
+  std::string advice = advice_for_guess(directory);
+  if (list_contains("env health help status version", ' ', directory))
+    advice = fmt::format("Did you mean `predastore {}`?", directory);
+  return make_error(
+      ErrorCode::InvalidArgument,
+      fmt::format(
+          "`predastore server` takes directories, and has no command \"{0}\"\n{1}", directory,
+          wrapped_text(fmt::format("{} To store data in a directory of that name, write ./{}",
+                                   advice, directory))));
+}
+
+// The settings would report an invalid --address under the name --listen.
+std::string address_problem(const std::string& address) {
+  Variables none = Variables::of_entries({});
+  const auto parsed = load_listen_address(address, none);
+  return parsed ? "" : parsed.error().detail.substr(parsed.error().detail.find(' ') + 1);
+}
+
 int start_server_process(const ServerFlags& flags) {
+  for (const std::string& directory : flags.directories) {
+    PREDA_CHECK_EXIT(kExitUsage, check_not_a_verb(directory));
+  }
   node::end_at_once_on_signals();  // PID 1 would ignore SIGTERM while it waits for peers
   drives::inherit_drive_keys();
   Variables variables = Variables::of_process();
@@ -76,7 +110,7 @@ void add_server_flags(Command& server, ServerFlags& flags) {
       .option("--apply", flags.apply_file,
               "Apply this file before serving requests; see `predastore apply`")
       .variable("PREDASTORE_APPLY");
-  server.option("--address", flags.listen, "Same as --listen");
+  server.option("--address", flags.listen, "Same as --listen").check(address_problem);
   server.option("--console", flags.console,
                 "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
                 "setting is saved (initially port 7979)");
@@ -92,12 +126,13 @@ void add_server_flags(Command& server, ServerFlags& flags) {
 }
 
 void add_server_command(Command& root) {
-  Command server = root.command("server", "Run one node");
+  Command server = root.command("server", "Run a server, and create it on the first start");
   auto& flags = server.state<ServerFlags>();
   server.runs(start_server_process, flags);
   add_server_flags(server, flags);
   server["--config"].variable("PREDASTORE_CONFIG");
   server.footer(
+      "The server runs until Ctrl-C or SIGTERM. `predastore env` prints its credentials again.\n\n"
       "ENVIRONMENT\n"
       "  Each variable that is not a file name can also be given as NAME_FILE.\n"
       "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"

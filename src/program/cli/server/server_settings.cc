@@ -467,7 +467,7 @@ Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Var
     auto address = parse_listen({{}, flag.substr(0, flag.size() - 1) + "1"});
     if (address && *address) return std::optional{HostPort{(*address)->host, 0}};
   }
-  if (!flag.empty()) return parse_listen({"--listen (--address)", flag});
+  if (!flag.empty()) return parse_listen({"--listen", flag});
   // The container image sets PREDASTORE_LISTEN, so the user's MINIO_ADDRESS takes precedence.
   PREDA_TRY(const NamedValue value, variables.load({"MINIO_ADDRESS", "PREDASTORE_LISTEN"}));
   return parse_listen(value);

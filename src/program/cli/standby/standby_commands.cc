@@ -336,7 +336,6 @@ void add_standby_endings(Command& group) {
   promote.flag("--latest", request.no_undelete,
                "Keep the changes that have arrived after the complete time. The source may never "
                "have had that state");
-  promote.flag("--no-undelete", request.no_undelete, "Do the same as --latest");
   promote.flag("--diverged", request.diverged,
                "Take over from a source that was restored to an earlier state, to bring the newer "
                "data back");

@@ -76,7 +76,11 @@ Task<Result<void>> SettingsSync::run_once() {
   PREDA_CO_TRY(const auto stored, co_await refresh(deadline));
   meta::Topology topology;
   if (!is_founded_ || (stored && !stored->entries.empty() && host_.is_leader())) {
-    PREDA_CO_TRY(topology, co_await host_.meta.topology(deadline));
+    Result<meta::Topology> found = co_await host_.meta.topology(deadline);
+    // A new cluster has no ring until its founder has initialized it.
+    if (!found && !is_founded_ && found.error().code == ErrorCode::NotFound)
+      co_return Result<void>{};
+    PREDA_CO_TRY(topology, std::move(found));
     is_founded_ = !topology.nodes.empty();
   }
   if (!is_founded_) co_return Result<void>{};

@@ -196,8 +196,7 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Rewi
 // Rewinding to the same time again would undo the operator's changes to identities.
 Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Promote& promote) {
   if (promote.keeps_latest && (promote.to_ms || is_rewound(spec)))
-    return request_conflict(
-        "--latest and --no-undelete cannot be combined with a rewind. Omit the flag");
+    return request_conflict("--latest cannot be combined with a rewind. Omit the flag");
   const bool keeps_time =
       !promote.to_ms || (spec.rewound_to_ms != 0 && promote.to_ms == spec.rewound_to_ms &&
                          (!spec.operation || is_ending(spec)));
