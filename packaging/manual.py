@@ -179,10 +179,10 @@ end
 '''
 
 
-def choices_of(term):
+def choices_of(term, meaning):
     """What an option takes, if its help lists it."""
-    found = re.search(r"\S+\|\S+", term)
-    return found[0].replace("|", " ") if found else ""
+    found = re.search(r"(\S+\|\S+)", term) or re.search(r"One of: ((?:\S+, )+\S*\w)", meaning)
+    return " ".join(re.split(r"\||, ", found[1])) if found else ""
 
 
 def shell_tables(root, shell):
@@ -190,11 +190,11 @@ def shell_tables(root, shell):
     for command in root.all():
         path = " ".join(command.words)
         names = [child.words[-1] for child in command.commands]
-        for term, _ in command.options:
+        for term, meaning in command.options:
             option = re.search(r"--[a-z0-9-]+", term)[0]
             names.append(option)
-            if choices_of(term):
-                values.append(f'    "{path} {option}") echo "{choices_of(term)}" ;;')
+            if choices := choices_of(term, meaning):
+                values.append(f'    "{path} {option}") echo "{choices}" ;;')
         words.append(f'    "{path}") echo "{" ".join(names)}" ;;')
     return TABLES % (shell, "\n".join(words), "\n".join(values))
 
@@ -209,7 +209,7 @@ def fish_completion(root):
             lines.append(f"{begin} -f -a {child.words[-1]} -d {quoted(child.about)}")
         for term, meaning in command.options:
             option = re.search(r"--([a-z0-9-]+)", term)[1]
-            values = choices_of(term)
+            values = choices_of(term, meaning)
             takes = f" -x -a {quoted(values)}" if values else " -r" if re.search(r"--[a-z0-9-]+ [A-Z]", term) else ""
             lines.append(f"{begin} -l {option}{takes} -d {quoted(meaning)}")
     commands = " ".join(quoted(" ".join(command.words)) for command in root.all() if command.words)

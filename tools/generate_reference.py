@@ -67,14 +67,21 @@ def prose(text: str) -> str:
     return "`".join(parts)
 
 
+def link_to(target: str) -> str:
+    """The target is a command, or a page of the manual."""
+    if target.startswith("docs/"):
+        return f"[{pathlib.Path(target).stem}](../../{target.removeprefix('docs/')})"
+    words = target.split()[1:]
+    return f"[`{' '.join(words)}`]({words[0]}.md#{'-'.join(words)})"
+
+
 def footer_blocks(footer: str) -> tuple[list[str], list[str]]:
     """Returns the Markdown of the notes, and that of the titled sections, such as the examples."""
     notes, sections = [], []
     for paragraph in filter(None, footer.split("\n\n")):
         title, _, body = paragraph.partition("\n")
         if title == "SEE ALSO":
-            names = [name.removeprefix("predastore ") for name in re.split(r",\s+", body.strip())]
-            links = [f"[`{name}`]({name.split()[0]}.md#{name.replace(' ', '-')})" for name in names]
+            links = map(link_to, re.split(r",\s+", body.strip()))
             sections.append(f"See also {', '.join(links)}.")
         elif title == "EXAMPLES":
             # A line with an indent of two spaces is the caption of the following examples.

@@ -175,7 +175,7 @@ class Package(unittest.TestCase):
         self.assertEqual(complete_in_fish("predastore "), sorted(names))
         self.assertEqual(complete_in_fish("predastore demo --dir x st"), ["start", "stop"])
         self.assertIn("--dir", complete_in_fish("predastore demo stop --d"))
-        self.assertEqual(complete_in_fish("predastore status --output "), ["json", "table"])
+        self.assertEqual(complete_in_fish("predastore bucket ls --sort "), ["name", "size"])
 
     def test_tools_find_no_fault(self):
         if shutil.which("systemd-analyze"):

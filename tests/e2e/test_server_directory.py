@@ -217,7 +217,7 @@ class ServerDirectory(DirectoryTest):
     def test_an_invalid_address_names_its_option(self):
         for option in ("--listen", "--address"):
             self.assertRegex(self.refuse(self.directory, option, "9000"),
-                             rf'^(predastore: )?{option}: invalid address "9000"')
+                             rf'^predastore: {option}: invalid address "9000"')
 
     def test_the_first_commands_after_a_start(self):
         self.process = self.serve("--s3-port", self.port)

@@ -126,7 +126,7 @@ CommandLine program_commands() {
       "change.\n\n"
       "Run `predastore help COMMAND` for the options and examples of a command.\n\n"
       "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
-      "10 degraded, 11 unavailable, 130 interrupted.");
+      "  10 degraded, 11 unavailable, 130 interrupted.");
   group_by_task(root);
   add_released_names(root);
   add_guidance(root);

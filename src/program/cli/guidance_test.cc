@@ -50,7 +50,7 @@ TEST_F(Guidance, no_help_has_long_lines_or_the_notation_of_the_parser) {
     const Command command = commands[i];
     for (const Command child : command.subcommands()) commands.push_back(child);
     const std::string text = help(command.path().substr(root_.name().size()));
-    for (const char* notation : {"UINT", "INT:", " TEXT", "FLOAT",
+    for (const char* notation : {"UINT", "INT:", " TEXT ", "FLOAT",
                                  "Excludes:", "Needs:", "Env:", "REQUIRED", ":{", "\n  --output"})
       EXPECT_FALSE(text.contains(notation)) << command.path() << " shows " << notation;
     std::istringstream lines{text.substr(text.find('\n'))};

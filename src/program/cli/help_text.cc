@@ -24,7 +24,7 @@ constexpr std::array kValueNames = {
     std::pair{"TIME", "at expires to"},
     std::pair{"ADDRESS", "console listen"},
     std::pair{"URL", "endpoint webhook"},
-    std::pair{"NAME", "attach env overflow restore skip with"},
+    std::pair{"NAME", "attach env overflow restore skip unset with"},
     std::pair{"COUNT", "requests-per-second"},
     std::pair{"PREFIX", "into"},
     std::pair{"BUCKET[/PREFIX]", "read write"},
@@ -32,14 +32,26 @@ constexpr std::array kValueNames = {
     std::pair{"CLASS:DAYS", "transition"},
     std::pair{"DATA+PARITY", "rs"}};
 
+// Separated by |, or empty if the option accepts any value.
+std::string choices_of(const DeclaredOption& option) {
+  const std::size_t brace = option.type.find(":{");
+  if (brace == std::string::npos) return {};
+  std::string choices = option.type.substr(brace + 2, option.type.find('}') - brace - 2);
+  std::ranges::replace(choices, ',', '|');
+  return choices;
+}
+
+// Otherwise the description lists the choices.
+bool has_choices_in_term(const DeclaredOption& option) {
+  constexpr std::size_t kChoicesColumnsMax = 50;
+  const std::string choices = choices_of(option);
+  return option.name.starts_with('-') && !choices.empty() && choices.size() <= kChoicesColumnsMax;
+}
+
 std::string value_name_of(const DeclaredOption& option) {
+  if (has_choices_in_term(option)) return choices_of(option);
   const std::string& type = option.type;
-  if (const std::size_t brace = type.find(":{"); brace != std::string::npos) {
-    std::string choices = type.substr(brace + 2, type.find('}') - brace - 2);
-    std::ranges::replace(choices, ',', '|');
-    return choices;
-  }
-  std::string base = type.substr(0, type.find(':'));
+  const std::string base = type.substr(0, type.find(':'));
   std::string word = option.name.substr(option.name.rfind('-') + 1);
   if (list_contains("INT UINT FLOAT", ' ', base)) {
     if (!list_contains("port days hours seconds", ' ', word)) return "NUMBER";
@@ -121,7 +133,11 @@ std::string option_text(const DeclaredOption& option) {
   const bool is_positional = !option.name.starts_with('-');
   const std::string& type = option.type;
   std::vector<std::string> sentences{option.description};
-  if (is_positional && type.contains(":{")) sentences.push_back("Use " + value_name_of(option));
+  if (const std::string choices = choices_of(option);
+      !choices.empty() && !has_choices_in_term(option)) {
+    std::string& list = sentences.emplace_back("One of: ");
+    for (const char c : choices) list += c == '|' ? std::string{", "} : std::string(1, c);
+  }
   if (const std::size_t at = type.find(" in ["); at != std::string::npos) {
     std::string range = type.substr(at + 5, type.find(']', at) - at - 5);
     sentences.push_back("From " + range.replace(range.find(" - "), 3, " to "));

@@ -47,13 +47,17 @@ Result<void> check_not_a_verb(const std::string& directory) {
 }
 
 // The settings would report an invalid --address under the name --listen.
-std::string address_problem(const std::string& address) {
+Result<void> check_address_flag(const std::string& address) {
   Variables none = Variables::of_entries({});
-  const auto parsed = load_listen_address(address, none);
-  return parsed ? "" : parsed.error().detail.substr(parsed.error().detail.find(' ') + 1);
+  if (load_listen_address(address, none)) return {};
+  PREDA_CHECK(parse_listen({"--address", address}));
+  return {};
 }
 
-int start_server_process(const ServerFlags& flags) {
+int start_server_process(const ServerFlags& flags, const Option& address) {
+  if (address.is_given()) {
+    PREDA_CHECK_EXIT(kExitUsage, check_address_flag(flags.listen));
+  }
   for (const std::string& directory : flags.directories) {
     PREDA_CHECK_EXIT(kExitUsage, check_not_a_verb(directory));
   }
@@ -110,7 +114,7 @@ void add_server_flags(Command& server, ServerFlags& flags) {
       .option("--apply", flags.apply_file,
               "Apply this file before serving requests; see `predastore apply`")
       .variable("PREDASTORE_APPLY");
-  server.option("--address", flags.listen, "Same as --listen").check(address_problem);
+  server.option("--address", flags.listen, "Same as --listen");
   server.option("--console", flags.console,
                 "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
                 "setting is saved (initially port 7979)");
@@ -128,8 +132,8 @@ void add_server_flags(Command& server, ServerFlags& flags) {
 void add_server_command(Command& root) {
   Command server = root.command("server", "Run a server, and create it on the first start");
   auto& flags = server.state<ServerFlags>();
-  server.runs(start_server_process, flags);
   add_server_flags(server, flags);
+  server.runs(start_server_process, flags, server.state(server["--address"]));
   server["--config"].variable("PREDASTORE_CONFIG");
   server.footer(
       "The server runs until Ctrl-C or SIGTERM. `predastore env` prints its credentials again.\n\n"
