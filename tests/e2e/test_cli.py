@@ -163,8 +163,7 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(self.cluster.demo("kill", 3, check=False).returncode, 4)
         self.assertEqual(self.cluster.demo("pause", 3, check=False).returncode, 4)
         self.assertEqual(self.cluster.demo("kill", 9, check=False).returncode, 4)
-        harness.wait_for("the advice for a demo", lambda: "predastore demo start 3 --dir"
-                         in self.cluster.run_admin("status").stdout, 60)
+        self.cluster.wait_for_status_text("predastore demo start 3 --dir", partial=True)
         self.cluster.start(3)
         self.cluster.wait_healthy()
 

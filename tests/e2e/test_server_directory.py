@@ -211,7 +211,7 @@ class ServerDirectory(DirectoryTest):
             for server in servers:
                 self.assertEqual((server.wait(60), server.stdout.read()), (1, ""))
         for address in (f"127.0.0.1:{self.port}", f"127.0.0.2:{other - 1200}"):
-            self.assertIn(f"cannot listen on {address}: Address already in use", self.read_log())
+            self.expect_log(f"cannot listen on {address}: Address already in use")
         self.assertFalse(self.directory.exists())
 
     def test_an_invalid_address_names_its_option(self):
@@ -222,7 +222,7 @@ class ServerDirectory(DirectoryTest):
     def test_the_first_commands_after_a_start(self):
         self.process = self.serve("--s3-port", self.port)
         self.read_keys(self.process)
-        self.assertNotIn("failed its last run", self.run_admin("status", "--wait", "60").stdout)
+        self.assertNotIn("failed its last run", self.wait_for_status_text("HEALTHY"))
         words = self.run_admin("env").stdout.split()
         self.assertEqual(words, ["export", *(f"{name}={value}" for name, value in self.env.items())])
         grants = [f"--read=bucket{number}" for number in range(9)]
