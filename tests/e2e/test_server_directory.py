@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -223,7 +224,7 @@ class ServerDirectory(DirectoryTest):
         self.process = self.serve("--s3-port", self.port)
         self.read_keys(self.process)
         self.assertNotIn("failed its last run", self.wait_for_status_text("HEALTHY"))
-        words = self.run_admin("env").stdout.split()
+        words = shlex.split(self.run_admin("env").stdout)
         self.assertEqual(words, ["export", *(f"{name}={value}" for name, value in self.env.items())])
         grants = [f"--read=bucket{number}" for number in range(9)]
         self.assertEqual(self.run_admin("key", "create", *grants, "--write=inbox").returncode, 0)
@@ -242,7 +243,7 @@ class ServerDirectory(DirectoryTest):
         done = subprocess.run([program, "env", "--dir", self.directory], user="nobody",
                               group="nogroup", extra_groups=[], capture_output=True, text=True,
                               timeout=60)
-        self.assertEqual((done.returncode, done.stdout), (1, ""), done.stderr)
+        self.assertEqual((done.returncode, done.stdout), (4, ""), done.stderr)
         self.assertIn("Only root and the file's owner", done.stderr)
 
     def test_a_directory_or_a_configuration(self):
