@@ -163,6 +163,7 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(self.cluster.demo("kill", 3, check=False).returncode, 4)
         self.assertEqual(self.cluster.demo("pause", 3, check=False).returncode, 4)
         self.assertEqual(self.cluster.demo("kill", 9, check=False).returncode, 4)
+        self.cluster.wait_for_status_text("predastore demo start 3 --dir", partial=True)
         self.cluster.start(3)
         self.cluster.wait_healthy()
 
