@@ -132,6 +132,38 @@ class DataSafety(StorageTest):
         expect(deletion).to_contain_text("Another client has written")
         self.assertEqual(self.contents(bucket), {"a": b"newer"})
 
+    def test_deleting_all_versions_spares_a_version_null_rewritten_after_the_listing(self):
+        bucket = self.bucket("raced")
+        versioning = self.s3.put_bucket_versioning
+        self.put(bucket, {"d/older": b"old"})
+        versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        self.put(bucket, {"d/older": b"numbered"})
+        versioning(Bucket=bucket, VersioningConfiguration={"Status": "Suspended"})
+        self.put(bucket, {"d/object": b"old", "d/same": b"old", "d/control\x01": b"old"})
+        for key in ("d/marker", "d/same-marker", "d/control\x01"):
+            self.s3.delete_object(Bucket=bucket, Key=key)
+        # This user may list the ETags, but not read the objects.
+        actions = ["s3:ListBucket*", "s3:GetBucket*", "s3:DeleteObject*"]
+        user = self.user("blind", {"Action": actions, "Resource": "*"})
+        page = self.open(route(bucket, deleted="true"), user)
+        field(page, "Select all").check()
+        button(page, "Delete").click()
+        field(page, "Delete all versions permanently").check()
+        rewritten = {}
+
+        def rewrite_before(sent):
+            if not rewritten:
+                rewritten.update(dict.fromkeys(("d/marker", "d/object", "d/older"), b"new"))
+                self.put(bucket, rewritten)
+            sent.continue_()
+
+        page.route(re.compile(r"/s3\?.*delete="), rewrite_before)
+        page.get_by_role("dialog").locator("[type=submit]").click()
+        failures = task(page, "Delete").get_by_role("listitem")
+        expect(failures.filter(has_text="Another client has written")).to_have_count(3)
+        self.assertEqual(self.contents(bucket), rewritten)
+        self.assertNotIn("DeleteMarkers", self.s3.list_object_versions(Bucket=bucket))
+
     def test_a_reload_reports_an_unanswered_question(self):
         bucket = self.bucket("unanswered")
         self.put(bucket, {"00": b"stored"})

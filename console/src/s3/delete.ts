@@ -4,6 +4,10 @@ import { hasStatus, request, requestXml, withRetries } from "./request";
 import { childrenOf, isXmlText, textOf, toXml } from "./xml";
 
 const BATCH_KEYS = 1000;
+/** Only a delete marker has an empty ETag. */
+const MARKER_ETAG = '""';
+
+export const OUTDATED = "Another client has written this object meanwhile. Review its versions, and delete it again.";
 
 interface Target {
   key: string;
@@ -15,6 +19,11 @@ interface Target {
 export interface DeleteFailure extends Target {
   code: string;
   message: string;
+}
+
+/** Unless versioning is enabled, every write gets the ID null. The server then compares the ETag at the commit. */
+export function asListed({ key, versionId, listedEtag }: Version): Target {
+  return { key, versionId, etag: versionId === "null" ? (listedEtag ?? MARKER_ETAG) : undefined };
 }
 
 export function batchesOf<T>(items: T[]): T[][] {
@@ -85,7 +94,9 @@ export async function deleteHistories(bucket: string, histories: Version[][]): P
   const idOf = ({ key, versionId }: Target): string => `${versionId} ${key}`;
   const causes = new Map<string, string>();
   const remove = async (versions: Version[]): Promise<void> => {
-    for (const failure of await deleteMany(bucket, versions)) causes.set(idOf(failure), failure.message);
+    for (const failure of await deleteMany(bucket, versions.map(asListed))) {
+      causes.set(idOf(failure), failure.code === "PreconditionFailed" ? OUTDATED : failure.message);
+    }
   };
   const isKept = (version: Version): boolean => causes.has(idOf(version));
   await remove(histories.flatMap((history) => history.slice(1)));
@@ -99,12 +110,14 @@ export async function deleteHistories(bucket: string, histories: Version[][]): P
       continue;
     }
     const { key } = newest;
-    const { markerId } = newest.kind === "object" ? await tryToDelete(bucket, { key }) : {};
+    const needsMarker = newest.kind === "object" && !older.some((each) => causes.get(idOf(each)) === OUTDATED);
+    // Without the condition, the marker could replace or hide an object that was written meanwhile.
+    const { markerId } = needsMarker ? await tryToDelete(bucket, { key, etag: newest.listedEtag }) : {};
     if (markerId === undefined) {
       causes.set(idOf(newest), "");
       continue;
     }
-    addedMarkers.set(key, { ...newest, kind: "marker", versionId: markerId });
+    addedMarkers.set(key, { ...newest, kind: "marker", versionId: markerId, listedEtag: undefined });
     // With suspended versioning, the marker replaces the version null.
     if (markerId !== newest.versionId) last.push(newest);
   }

@@ -22,6 +22,8 @@ export interface Version {
   size: number;
   modifiedMs: number;
   storageClass: string;
+  /** With its quotes. Absent for a delete marker. */
+  listedEtag?: string;
 }
 
 export type Entry = Folder | Version;
@@ -64,6 +66,7 @@ function readEntry(element: Element): Entry {
     size: Number(textOf(element, "Size")),
     modifiedMs: Date.parse(textOf(element, "LastModified")),
     storageClass: textOf(element, "StorageClass"),
+    listedEtag: textOf(element, "ETag") || undefined,
   };
 }
 

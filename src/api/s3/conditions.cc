@@ -90,7 +90,8 @@ S3Result<meta::Precondition> write_precondition(const http::Headers& headers) {
   }
   if (const std::string* match = headers.find("if-match")) {
     const std::string_view etag = unquoted_etag(*match);
-    if (etag.empty() || etag.find(',') != std::string_view::npos)
+    // The empty tag "" is valid. It matches only a delete marker that a request names by its id.
+    if (trim_blanks(*match).empty() || etag.find(',') != std::string_view::npos)
       return invalid_argument("If-Match accepts only one entity tag.", "If-Match", *match);
     precondition.if_match = std::string(etag);
   }

@@ -15,9 +15,10 @@ import { Timestamp } from "../../components/Timestamp";
 import { formatBytes, formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { copyObject } from "../../s3/copy";
-import { deleteObject } from "../../s3/delete";
+import { asListed, deleteObject } from "../../s3/delete";
 import { type Cursor, type Version, listVersionsOf } from "../../s3/listing";
 import type { ObjectId } from "../../s3/object";
+import { hasStatus } from "../../s3/request";
 import { type Survey, fetchSafeguards, isNullVersion, rejectIfSafeguardsChanged, survey } from "../../s3/survey";
 import type { Can } from "../buckets/usePermissions";
 import { UndoNotice, permanently, undoNote } from "../trash/undo";
@@ -188,17 +189,15 @@ function RestoreDialog({ id, version, onDone, onClose }: ConfirmationProps) {
   );
 }
 
-/** Unless versioning is enabled, every write gets the ID null, so it may no longer name the version that is shown. */
-async function rejectIfReplaced({ bucket, key, versionId }: Required<ObjectId>, shown: Version): Promise<void> {
-  if (versionId !== "null") return;
-  let cursor: Cursor | undefined;
-  do {
-    const { entries, next } = await listVersionsOf(bucket, key, cursor);
-    const stored = entries.filter((entry) => entry.kind !== "folder").find((entry) => versionIdOf(entry) === versionId);
-    if (stored?.kind === shown.kind && stored.modifiedMs === shown.modifiedMs) return;
-    cursor = stored ? undefined : next;
-  } while (cursor);
-  throw new Error("Another client has replaced or deleted this version. Reload the page, and review the versions.");
+async function deleteVersion({ bucket, versionId }: Required<ObjectId>, shown: Version): Promise<void> {
+  try {
+    await deleteObject(bucket, asListed({ ...shown, versionId }));
+  } catch (error) {
+    if (!hasStatus(error, 412)) throw error;
+    throw new Error("Another client has replaced this version. Reload the page, and review the versions.", {
+      cause: error,
+    });
+  }
 }
 
 function DeleteVersionDialog({ id, version, onDone, onClose }: ConfirmationProps) {
@@ -206,8 +205,7 @@ function DeleteVersionDialog({ id, version, onDone, onClose }: ConfirmationProps
   const { data: state, reload } = useLoad(() => fetchSafeguards(id.bucket), [id.bucket]);
   const remove = async (): Promise<void> => {
     await rejectIfSafeguardsChanged(id.bucket, state).finally(reload);
-    await rejectIfReplaced(id, version);
-    await deleteObject(id.bucket, id);
+    await deleteVersion(id, version);
     toast(isMarker ? "Delete marker removed" : "Version deleted");
     onDone();
   };

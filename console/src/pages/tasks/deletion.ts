@@ -1,12 +1,11 @@
 // Deletes a selection: its current objects, or all its versions.
-import { batchesOf, deleteHistories, deleteMany, isOutdated } from "../../s3/delete";
+import { OUTDATED, batchesOf, deleteHistories, deleteMany, isOutdated } from "../../s3/delete";
 import type { Version } from "../../s3/listing";
 import type { Selection } from "../../s3/survey";
 import { objectsStep, versionsStep } from "./listingSteps";
 import type { Step } from "./task";
 
 const LISTING_VALID_MS = 60_000;
-const OUTDATED = "Another client has written this object meanwhile. Review its versions, and delete it again.";
 
 function objectStep(bucket: string, keys: string[]): Step {
   return {

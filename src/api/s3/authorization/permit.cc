@@ -135,6 +135,7 @@ S3Result<void> Permit::check_operation() {
   const bool excludes_etags =
       !request_.is_rename() && names_etags(request_.headers().get("if-none-match"));
   if (!compares_etag(request_.headers().get("if-match")) && !excludes_etags) return {};
+  if (operation.name == "DeleteObject" && may_list_etag(object_key(), scope)) return {};
   return require_on_object({"s3:GetObject", *bucket_, object_key()}, scope);
 }
 
@@ -268,8 +269,13 @@ S3Result<void> Permit::require_delete(std::string_view key, std::string_view ver
   ActionScope scope;
   if (!version.empty()) scope.version = version;
   PREDA_CHECK(require({"s3:DeleteObject", *bucket_, key}, scope));
-  if (!compares_etag(etag)) return {};
+  if (!compares_etag(etag) || may_list_etag(key, scope)) return {};
   return require({"s3:GetObject", *bucket_, key}, scope);
+}
+
+// A condition on a named version tells nothing new to a caller who may list the key's versions.
+bool Permit::may_list_etag(std::string_view key, const ActionScope& scope) {
+  return scope.version && decide({"s3:ListBucketVersions", *bucket_}, {.prefix = key}).is_allowed();
 }
 
 S3Result<void> Permit::require_target(std::string_view name) {

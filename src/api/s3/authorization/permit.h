@@ -77,6 +77,7 @@ class Permit {
   S3Result<void> check_expected_owners() const;
   S3Result<void> check_operation();
   S3Result<void> check_source();
+  bool may_list_etag(std::string_view key, const ActionScope& scope);
   S3Result<void> check_new_object();
   S3Result<void> check_new_acl();
   S3Result<void> check_new_bucket();
