@@ -22,6 +22,13 @@ class AbortMultipartUpload(OperationTest):
         self.refused("NoSuchUpload", self.s3.abort_multipart_upload, Bucket=self.name, Key="k", UploadId=upload_id)
         self.assertEqual(self.body(), whole)
 
+    def test_a_condition_is_rejected_and_the_upload_stays(self):
+        upload = {"Bucket": self.name, "Key": "k", "UploadId": self.upload((3,), complete=False)[0]}
+        if "IfMatchInitiatedTime" not in self.model.shape_for("AbortMultipartUploadRequest").members:
+            self.skipTest("this botocore lacks the condition")
+        self.refused("NotImplemented", self.s3.abort_multipart_upload, **upload, IfMatchInitiatedTime=0)
+        self.assertEqual(len(self.s3.list_parts(**upload)["Parts"]), 1)
+
     def test_its_space_comes_back(self):  # but for the files that are still written to
         def shard_bytes():
             total = 0

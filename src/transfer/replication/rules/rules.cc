@@ -30,9 +30,14 @@ constexpr std::size_t kRulePrefixMaxBytes = 1024;
 
 constexpr auto kSwitch = std::to_array<ElementRule>({{"Status", 1}});
 constexpr auto kTag = std::to_array<ElementRule>({{"Key", 1}, {"Value", 1}});
-constexpr auto kAnd = std::to_array<ElementRule>({{"Prefix"}, {"Tag", 0, ElementRule::kAny, kTag}});
-constexpr auto kFilter =
-    std::to_array<ElementRule>({{"Prefix"}, {"Tag", 0, 1, kTag}, {"And", 0, 1, kAnd}});
+constexpr auto kOr = std::to_array<ElementRule>(
+    {{"Prefix", 0, ElementRule::kAny}, {"Tag", 0, ElementRule::kAny, kTag}});
+constexpr auto kNot =
+    std::to_array<ElementRule>({{"Prefix"}, {"Tag", 0, 1, kTag}, {"Or", 0, 1, kOr}});
+constexpr auto kAnd = std::to_array<ElementRule>(
+    {{"Prefix"}, {"Tag", 0, ElementRule::kAny, kTag}, {"Not", 0, 1, kNot}});
+constexpr auto kFilter = std::to_array<ElementRule>(
+    {{"Prefix"}, {"Tag", 0, 1, kTag}, {"And", 0, 1, kAnd}, {"Not", 0, 1, kNot}});
 constexpr auto kCriteria = std::to_array<ElementRule>(
     {{"SseKmsEncryptedObjects", 0, 1, kSwitch}, {"ReplicaModifications", 0, 1, kSwitch}});
 constexpr auto kMinutes = std::to_array<ElementRule>({{"Minutes"}});
@@ -92,6 +97,9 @@ S3Result<void> refuse_unbuilt_settings(const Element& rule) {
     return S3Error{S3Code::NotImplemented,
                    fmt::format("{} is not supported. Remove it from the replication rule.", name)};
   };
+  for (const Element* terms = rule.find("Filter"); terms != nullptr; terms = terms->find("And")) {
+    if (terms->find("Not") != nullptr) return unbuilt("The filter Not");
+  }
   const Element* destination = rule.find("Destination");
   for (const char* name : {"Account", "AccessControlTranslation"}) {
     if (destination->find(name) != nullptr) return unbuilt(name);

@@ -95,6 +95,8 @@ TEST(ReplicationRules, reject_ambiguous_and_unsupported_settings) {
       {InvalidArgument, rule_xml("<ID>a</ID>") + rule_xml("<ID>a</ID>")},
       {InvalidArgument, rule_xml("", "t/copy/../other")},
       {InvalidStorageClass, rule_xml("", "t", "<StorageClass>A\nB: c</StorageClass>")},
+      {NotImplemented, rule_xml(filtered("<Not><Prefix>a</Prefix></Not>"))},
+      {NotImplemented, rule_xml(filtered("<And><Not><Or>" + kTagXml + "</Or></Not></And>"))},
       {NotImplemented, rule_xml(switch_xml("DeleteReplication"))},
       {NotImplemented, rule_xml("", "t", switch_xml("ReplicationTime"))},
       {NotImplemented, rule_xml("", "t", "<Account>1</Account>")},
