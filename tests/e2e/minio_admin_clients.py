@@ -78,7 +78,12 @@ class AdminClient:
         )
 
     def send(
-        self, line: str, body: object = b"", version: str = "v3", signs_body: bool = True
+        self,
+        line: str,
+        body: object = b"",
+        version: str = "v3",
+        signs_body: bool = True,
+        withholds_body: bool = False,
     ) -> Reply:
         """`line` is the method and the route. Other bodies than bytes are sent as JSON."""
         method, route = line.split()
@@ -88,7 +93,8 @@ class AdminClient:
         request.context["client_config"] = Config(s3={"payload_signing_enabled": signs_body})
         S3SigV4Auth(Credentials(*self.credentials), "s3", self.region).add_auth(request)
         connection = http.client.HTTPConnection(self.address, timeout=120)
-        connection.request(method, path, data, dict(request.headers))
+        headers = {**request.headers, "Content-Length": str(len(data))}
+        connection.request(method, path, None if withholds_body else data, headers)
         response = connection.getresponse()
         text = response.read().decode(errors="replace")
         connection.close()

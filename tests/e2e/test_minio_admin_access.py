@@ -46,7 +46,7 @@ OTHER_ROUTES = (
     "GET idp/builtin/policy-entities",
     "GET idp/builtin/policy-entities?user=app",
 )
-ROUTES_THAT_READ_THE_BODY_FIRST = (
+ROUTES_WITH_THE_TARGET_IN_THE_BODY = (
     "PUT update-group-members",
     "PUT add-canned-policy?name=rw",
     "POST idp/builtin/policy/attach",
@@ -97,7 +97,7 @@ class Access(OneServerTest):
         session = self.client("sts").get_session_token()["Credentials"]
         routes = CLUSTER_ROUTES + USER_AND_KEY_ROUTES + OTHER_ROUTES
         for key in (key_of("app"), bounded, key_of("locked"), key_of("limited"), session):
-            self.assert_denied(self.admin(key), routes + ROUTES_THAT_READ_THE_BODY_FIRST)
+            self.assert_denied(self.admin(key), routes + ROUTES_WITH_THE_TARGET_IN_THE_BODY)
 
         other = self.admin(self.user("other", statement("Allow", "iam:*", f"{ARN}:user/other")))
         self.assert_denied(other, (*routes, "GET info-service-account?accessKey=none"))
@@ -106,6 +106,12 @@ class Access(OneServerTest):
         self.assertEqual(other.send("PUT add-canned-policy?name=p", EVERYTHING).outcome, DENIED)
         self.assertEqual(other.send("PUT update-group-members", {"group": "g"}).outcome, DENIED)
         self.assertEqual(other.add_key("own"), "ok")
+
+    def test_a_request_is_denied_before_its_body_arrives(self) -> None:
+        app = self.admin(key_of("app"))
+        routes = CLUSTER_ROUTES + CONFIG_ROUTES + USER_AND_KEY_ROUTES + OTHER_ROUTES
+        for route in routes + ROUTES_WITH_THE_TARGET_IN_THE_BODY:
+            self.assertEqual(app.send(route, {}, withholds_body=True).outcome, DENIED, route)
 
     def test_each_step_is_decided_with_the_condition_keys_of_iam(self) -> None:
         self.root.sdk.policy_add("rw", policy=EVERYTHING)

@@ -20,11 +20,11 @@ struct IdentityRoute {
   std::string_view method;
   std::string_view path;
   std::string_view operation;  // for logs and metrics
-  // A caller who can have none of these IAM actions is rejected before any costly work.
+  // A caller who can have none of these IAM actions is rejected before the body is read.
   std::string_view actions;
   Result<void> (*handler)(const Call&);
   Encrypted encrypted = Encrypted::nothing;
-  // Authorizes the target in the query, before the body is decrypted.
+  // Authorizes the target in the query, before the body is read.
   Result<void> (*authorize_target)(const Call&) = nullptr;
 
   bool encrypts(Encrypted body) const { return encrypted == body || encrypted == Encrypted::both; }
@@ -47,8 +47,9 @@ struct ClusterRoute {
   std::string_view path;
   std::string_view operation;
   Task<Result<void>> (*handler)(const ClusterCall&);
-  // Only for a route with an encrypted body: authorizes the caller before the decryption.
-  Task<Result<void>> (*authorize_decryption)(const ClusterCall&) = nullptr;
+  // Runs before the body is read. The handler authorizes the caller again.
+  Task<Result<void>> (*authorize)(const ClusterCall&);
+  bool is_request_encrypted = false;
 };
 
 // docs/reference/minio.md lists the same routes.

@@ -80,6 +80,7 @@ class RequestRun {
     PREDA_CO_CHECK(co_await load_state());
     const auto check = [&] { return admit(route); };
     PREDA_CO_CHECK(co_await run_blocking(parts_.env.blocking, check));
+    PREDA_CO_CHECK(co_await read_body());
     if (route.encrypts(Encrypted::request)) {
       PREDA_CO_CHECK(co_await decrypt_request());
     }
@@ -105,8 +106,9 @@ class RequestRun {
 
   Task<Result<void>> run(const ClusterRoute& route) {
     PREDA_CO_CHECK(co_await load_state());
-    if (route.authorize_decryption != nullptr) {
-      PREDA_CO_CHECK(co_await run_at_home(route.authorize_decryption));
+    PREDA_CO_CHECK(co_await run_at_home(route.authorize));
+    PREDA_CO_CHECK(co_await read_body());
+    if (route.is_request_encrypted) {
       PREDA_CO_CHECK(co_await decrypt_request());
       PREDA_CO_CHECK(co_await load_state());  // the key may have been revoked in the queue
     }
@@ -146,6 +148,11 @@ class RequestRun {
           ErrorCode::Unauthorized,
           "temporary credentials of a user cannot call the admin API. Use an access key or a role");
     co_return renew_identity(state_);
+  }
+
+  Task<Result<void>> read_body() {
+    PREDA_CO_TRY(request_.body, co_await request_.read_body());
+    co_return co_await load_state();
   }
 
   // The caller's permissions can change while its body arrives, and while it waits in a queue.

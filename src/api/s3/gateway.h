@@ -137,7 +137,7 @@ class Gateway {
   Task<S3Result<Reply>> serve_query(http::Exchange& exchange, const ParsedRequest& parsed,
                                     Trace& trace);
   Task<S3Result<bool>> is_minio_admin(const http::RequestHead& head);  // below kMinioAdminPath
-  Task<S3Result<MinioAdminRequest>> read_minio_admin(http::Exchange& exchange, Trace& trace);
+  Task<S3Result<MinioAdminResponse>> call_minio_admin(http::Exchange& exchange, Trace& trace);
   Task<S3Result<Reply>> serve_minio_admin(http::Exchange& exchange, Trace& trace);
   S3Result<Route> find_route(const ParsedRequest& parsed, Trace& trace) const;
   S3Result<void> throttle(Trace& trace);  // applies the caller's rate limits

@@ -2,6 +2,7 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -29,6 +30,31 @@ S3Error minio_admin_body_error(const RequestBody& body) {
   return {S3Code::EntityTooLarge, "The body of an admin request must not exceed 128 KiB."};
 }
 
+// A body that is read only if the service asks for it.
+struct DeferredBody {
+  RequestBody& source;
+  DocumentLease& memory;
+  DocumentLease::Requester requester;
+  std::optional<S3Error> failure{};
+  std::size_t size_bytes = 0;
+
+  Task<Result<std::string>> read() {
+    const auto admitted = as_s3(co_await memory.begin_body(requester, kMinioAdminBodyMaxBytes));
+    if (!admitted) {
+      failure = admitted.error();
+      co_return make_error(ErrorCode::Unavailable, "no memory is free for the body");
+    }
+    const Result<Buffer> body = co_await source.read_all(kMinioAdminBodyMaxBytes);
+    memory.end_transfer();
+    if (!body) {
+      failure = minio_admin_body_error(source);
+      co_return body.error();
+    }
+    size_bytes = body->size();
+    co_return std::string{body->text()};
+  }
+};
+
 }  // namespace
 
 // The path also names objects of the bucket "minio". Admin clients sign for the empty region, so
@@ -52,8 +78,8 @@ Task<S3Result<bool>> Gateway::is_minio_admin(const http::RequestHead& head) {
   co_return !bucket;
 }
 
-Task<S3Result<MinioAdminRequest>> Gateway::read_minio_admin(http::Exchange& exchange,
-                                                            Trace& trace) {
+Task<S3Result<MinioAdminResponse>> Gateway::call_minio_admin(http::Exchange& exchange,
+                                                             Trace& trace) {
   const http::RequestHead& head = exchange.request();
   Clock& clock = services_.env.clock;
   PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head, kMinioAdminListParameters));
@@ -67,36 +93,34 @@ Task<S3Result<MinioAdminRequest>> Gateway::read_minio_admin(http::Exchange& exch
   if (!has_payload_hash(head))
     co_return S3Error{S3Code::InvalidRequest,
                       "An admin request must have the hash of its body in x-amz-content-sha256."};
-  DocumentLease& memory = *trace.document_memory;
-  DocumentLease::Requester requester{.account = trace.account_id(),
-                                     .user = trace.caller.identity->unique_id};
-  PREDA_CO_CHECK(as_s3(co_await memory.begin_body(std::move(requester), kMinioAdminBodyMaxBytes)));
-  const Result<Buffer> body = co_await authenticated.body().read_all(kMinioAdminBodyMaxBytes);
-  memory.end_transfer();
-  if (!body) co_return minio_admin_body_error(authenticated.body());
-  trace.bytes_in = body->size();
+  DeferredBody body{authenticated.body(),
+                    *trace.document_memory,
+                    {.account = trace.account_id(), .user = trace.caller.identity->unique_id}};
 
   MinioAdminRequest request;
   request.method = head.method;
   request.route = head.path().substr(kMinioAdminPath.size());
   request.query = parsed.query();
-  request.body = body->text();
+  request.read_body = [&body] { return body.read(); };
   request.identity = trace.caller.identity;
   request.session_token = parsed.headers().get(kSecurityTokenHeader);
   request.context = context_of(client_of(exchange, options_.trusted_proxies), head.headers,
                                clock.wall_now(), options_.region);
   request.release_turn = [this, &trace] { turns_.end(*trace.exchange, false); };
-  co_return request;
+  MinioAdminResponse response = co_await options_.minio_admin_service(std::move(request));
+  if (body.failure) co_return *body.failure;
+  trace.bytes_in = body.size_bytes;
+  co_return response;
 }
 
 Task<S3Result<Reply>> Gateway::serve_minio_admin(http::Exchange& exchange, Trace& trace) {
   trace.api = "minio-admin";
-  S3Result<MinioAdminRequest> request = co_await read_minio_admin(exchange, trace);
+  S3Result<MinioAdminResponse> served = co_await call_minio_admin(exchange, trace);
   MinioAdminResponse response;
-  if (request) {
-    response = co_await options_.minio_admin_service(*std::move(request));
+  if (served) {
+    response = *std::move(served);
   } else {
-    const S3Error& error = request.error();
+    const S3Error& error = served.error();
     response = {error.status(), std::string{error.text()}, error.name()};
     trace.note_error(error);
   }

@@ -18,12 +18,15 @@ struct MinioAdminRequest {
   std::string method{};
   std::string route{};  // the path after /minio/admin/, such as "v3/info"
   Query query{};
-  std::string body{};
+  std::string body{};  // empty until the service stores the result of read_body()
   access::IdentityPtr identity{};
   std::string session_token{};
   access::RequestContext context{};
   // Lets the gateway admit another request while this one waits in a bounded queue.
   std::function<void()> release_turn{};
+  // Called at most once, after the authorization. After an error, the service must change nothing,
+  // and the gateway replaces its response.
+  std::function<Task<Result<std::string>>()> read_body{};
 };
 
 struct MinioAdminResponse {

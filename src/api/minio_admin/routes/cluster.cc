@@ -13,6 +13,19 @@
 namespace predastore::minio_admin {
 namespace {
 
+template <const auto& kEndpoint>
+Task<Result<void>> authorize_for_cluster(const ClusterCall& context) {
+  const admin::RouteMatch match = match_of(context, kEndpoint);
+  co_return co_await authorize_admin(context, match);
+}
+
+template <const auto& kEndpoint>
+Task<Result<void>> authorize_for_bucket(const ClusterCall& context) {
+  PREDA_CO_TRY(const std::string bucket, context.call.parameter("bucket"));
+  const admin::RouteMatch match = match_of(context, kEndpoint, bucket);
+  co_return co_await authorize_admin(context, match);
+}
+
 Task<Result<void>> set_quota(const ClusterCall& context) {
   PREDA_CO_TRY(const std::string bucket, context.call.parameter("bucket"));
   PREDA_CO_TRY(const std::uint64_t bytes, parse_quota_request(context.call.request.body));
@@ -180,10 +193,13 @@ Task<Result<void>> show_info(const ClusterCall& context) {
 
 std::span<const ClusterRoute> cluster_routes() {
   static constexpr auto kRoutes = std::to_array<ClusterRoute>({
-      {"PUT", "set-bucket-quota", "MinioSetQuota", set_quota},
-      {"GET", "get-bucket-quota", "MinioGetQuota", show_quota},
-      {"GET", "datausageinfo", "MinioGetUsage", show_usage},
-      {"GET", "info", "MinioGetInfo", show_info},
+      {"PUT", "set-bucket-quota", "MinioSetQuota", set_quota,
+       authorize_for_bucket<api::kSetBucket>},
+      {"GET", "get-bucket-quota", "MinioGetQuota", show_quota,
+       authorize_for_bucket<api::kGetBucket>},
+      {"GET", "datausageinfo", "MinioGetUsage", show_usage,
+       authorize_for_cluster<api::kListBuckets>},
+      {"GET", "info", "MinioGetInfo", show_info, authorize_for_cluster<api::kGetStatus>},
   });
   return kRoutes;
 }

@@ -102,9 +102,9 @@ Task<Result<void>> control_service(const ClusterCall& context) {
 
 std::span<const ClusterRoute> config_routes() {
   static constexpr auto kRoutes = std::to_array<ClusterRoute>({
-      {"PUT", "set-config-kv", "MinioSetConfig", set_config, authorize_operator},
-      {"DELETE", "del-config-kv", "MinioResetConfig", reset_config, authorize_operator},
-      {"POST", "service", "MinioControlService", control_service},
+      {"PUT", "set-config-kv", "MinioSetConfig", set_config, authorize_operator, true},
+      {"DELETE", "del-config-kv", "MinioResetConfig", reset_config, authorize_operator, true},
+      {"POST", "service", "MinioControlService", control_service, authorize_operator},
   });
   return kRoutes;
 }
