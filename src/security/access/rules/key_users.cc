@@ -159,7 +159,14 @@ Result<const Record*> create_key_like(Transaction& transaction, const pb::Access
   if (key.policy() == original.policy()) {
     transaction.accept_ineffective_denials();
   } else if (original.user().empty() || user_of(transaction.state(), original).is_implicit()) {
-    return create_standalone_key(transaction, std::move(key));
+    const NamedTexts tags = user_of(transaction.state(), original).tags();
+    PREDA_TRY(const Record* created, create_standalone_key(transaction, std::move(key)));
+    if (tags.empty()) return created;
+    // Policies can allow or deny by aws:PrincipalTag.
+    Entity user = user_of(transaction.state(), created->key());
+    *user.mutable_tags() = tags;
+    PREDA_CHECK(save_entity(transaction, std::move(user)));
+    return created;
   }
   key.set_user(original.user());
   return create_key(transaction, std::move(key));
