@@ -15,6 +15,7 @@
 #include "access/policy/s3_actions.h"
 #include "access/rules/key_users.h"
 #include "access/rules/keys.h"
+#include "admin/access/conditional_grants.h"
 #include "admin/access/permissions.h"
 #include "admin/route.h"
 #include "env/blocking.h"
@@ -143,13 +144,6 @@ bool is_general_denial(const policy::Statement& statement) {
                                std::ranges::any_of(statement.principals.values, is_general));
 }
 
-bool is_grant_by_attribute(const policy::Statement& statement) {
-  if (statement.is_deny) return false;
-  const policy::Policy alone{.statements = {statement}};
-  return statement.principals.is_negated || alone.uses_key("aws:user") ||
-         alone.uses_key("aws:principal");
-}
-
 // What a generated user has besides the permissions of its keys. Empty if there is nothing.
 std::string find_user_restriction(const access::Entity& user, const BucketPolicies& buckets) {
   if (user.is_disabled()) return "is disabled";
@@ -200,6 +194,7 @@ class KeyProbe {
         if (!is_grant_by_attribute(statement)) continue;
         add_other_actions(statement);
         add_scopes(statement);
+        if (statement.resources.is_negated) scopes_.insert({bucket->name, "*"});
       }
     }
   }
@@ -208,7 +203,8 @@ class KeyProbe {
   RightsByScope rights_of(const access::Identity& caller) const {
     RightsByScope found;
     for (const ProbedScope& scope : scopes_) {
-      if (const unsigned rights = decide_rights(caller, scope); rights != 0) found[scope] = rights;
+      const unsigned rights = decide_rights(caller, scope, buckets_.find(scope.bucket));
+      if (rights != 0) found[scope] = rights;
     }
     RightsByScope kept = found;
     std::erase_if(kept, [&found](const auto& entry) {
@@ -229,7 +225,12 @@ class KeyProbe {
     const auto applies = [&](const access::BucketAccess* bucket) {
       return bucket->account(state_) == identity_.account.id && is_reached(bucket);
     };
-    const auto allows_more = [&](const ProbedScope& scope) { return has_other_use(scope, rights); };
+    const auto allows_more = [&](const ProbedScope& scope) {
+      const access::BucketAccess* permissive = buckets_.find_most_permissive(scope.bucket);
+      if (permissive == nullptr) return has_other_use(scope, rights, buckets_.find(scope.bucket));
+      return (decide_rights(identity_, scope, permissive) & ~shown_rights(scope, rights)) != 0 ||
+             has_other_use(scope, rights, permissive);
+    };
     return has_custom_rules_ || std::ranges::any_of(buckets_.denying(), applies) ||
            std::ranges::any_of(scopes_, allows_more);
   }
@@ -319,17 +320,24 @@ class KeyProbe {
            std::ranges::all_of(statement.resources.values, is_for_tests);
   }
 
-  // Whether the scope allows an action that `rights` do not stand for, such as s3:PutObjectAcl.
-  bool has_other_use(const ProbedScope& scope, const RightsByScope& rights) const {
+  static unsigned shown_rights(const ProbedScope& scope, const RightsByScope& rights) {
     unsigned shown = 0;
-    bool has_right_in_bucket = false;
     for (const auto& [other, allowed] : rights) {
       if (other.contains(scope)) shown |= allowed;
-      has_right_in_bucket = has_right_in_bucket || other.contains({scope.bucket, other.objects}) ||
-                            scope.contains({other.bucket, scope.objects});
     }
+    return shown;
+  }
+
+  // Whether the scope allows an action that `rights` do not stand for, such as s3:PutObjectAcl.
+  bool has_other_use(const ProbedScope& scope, const RightsByScope& rights,
+                     const access::BucketAccess* stored) const {
+    const unsigned shown = shown_rights(scope, rights);
+    const bool has_right_in_bucket = std::ranges::any_of(rights, [&scope](const auto& entry) {
+      const ProbedScope& other = entry.first;
+      return other.contains({scope.bucket, other.objects}) ||
+             scope.contains({other.bucket, scope.objects});
+    });
     const access::BucketAccess future = future_bucket(identity_, scope);
-    const access::BucketAccess* stored = buckets_.find(scope.bucket);
     const access::BucketAccess& bucket = stored != nullptr ? *stored : future;
     const policy::MapContext no_keys;
     const PermissionProbe probe{state_, identity_, no_keys};
@@ -374,9 +382,10 @@ class KeyProbe {
       scopes_.insert({text.substr(0, slash), text.substr(slash + 1)});
   }
 
-  unsigned decide_rights(const access::Identity& caller, const ProbedScope& scope) const {
+  // `stored` is the scope's bucket, or null if that does not exist.
+  unsigned decide_rights(const access::Identity& caller, const ProbedScope& scope,
+                         const access::BucketAccess* stored) const {
     const access::BucketAccess future = future_bucket(caller, scope);
-    const access::BucketAccess* stored = buckets_.find(scope.bucket);
     const access::BucketAccess& bucket = stored != nullptr ? *stored : future;
     const policy::MapContext no_keys;
     const PermissionProbe probe{state_, caller, no_keys};
@@ -476,7 +485,14 @@ BucketPolicies::BucketPolicies(std::span<const access::BucketAccessPtr> buckets)
       denying_.push_back(bucket.get());
     if (std::ranges::any_of(bucket->bucket_policy->statements, is_grant_by_attribute))
       selecting_.push_back(bucket.get());
+    if (auto permissive = most_permissive(*bucket))
+      most_permissive_.emplace(name, std::move(permissive));
   }
+}
+
+const access::BucketAccess* BucketPolicies::find_most_permissive(std::string_view name) const {
+  const auto found = most_permissive_.find(name);
+  return found == most_permissive_.end() ? nullptr : found->second.get();
 }
 
 const access::BucketAccess* BucketPolicies::find(std::string_view name) const {

@@ -24,14 +24,19 @@ class BucketPolicies {
   std::span<const access::BucketAccess* const> naming(std::string_view principal_id) const;
   // The buckets whose policy has a Deny that is not confined to named users and roles.
   std::span<const access::BucketAccess* const> denying() const { return denying_; }
-  // The buckets whose policy grants access to every caller with certain attributes, such as a name.
+  // The buckets whose policy grants access to every caller with certain attributes, such as a name
+  // or an IP address.
   std::span<const access::BucketAccess* const> selecting() const { return selecting_; }
+  // The bucket as if each condition on the request, such as on its IP address, favored the caller.
+  // Null if its policy has no such condition.
+  const access::BucketAccess* find_most_permissive(std::string_view name) const;
 
  private:
   std::map<std::string_view, access::BucketAccessPtr> by_name_;  // the keys point into the values
   std::map<std::string_view, std::vector<const access::BucketAccess*>> by_principal_;
   std::vector<const access::BucketAccess*> denying_;
   std::vector<const access::BucketAccess*> selecting_;
+  std::map<std::string_view, access::BucketAccessPtr> most_permissive_;
 };
 
 Task<Result<BucketPolicies>> load_bucket_policies(const Call& call);

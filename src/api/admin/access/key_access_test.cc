@@ -6,8 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "access/identity/credentials.h"
 #include "access/policy/s3_actions.h"
+#include "access/rules/entities.h"
 #include "access/rules/key_users.h"
+#include "access/rules/lists.h"
 #include "access/testing/access_fixture.h"
 #include "admin/access/grants.h"
 
@@ -146,6 +149,44 @@ TEST_F(KeyAccessTest, a_bucket_policy_can_select_users_by_a_condition) {
       {"ArnEquals": {"aws:PrincipalArn": "arn:aws:iam::000000000000:user/u1"}}}})"));
   EXPECT_EQ(access_of(selected).summary, "read photos");
   EXPECT_EQ(access_of(other).summary, "no access");
+}
+
+TEST_F(KeyAccessTest, access_that_depends_on_the_request_is_flagged) {
+  const std::string selected = add_key("");
+  const std::string other = add_key("");
+  const std::string reader = add_key(allow_policy("s3:GetObject", "arn:aws:s3:::photos/*"));
+  const auto set_statement = [this](const std::string& effect, const std::string& conditions) {
+    set_bucket(with_policy(photos_, R"({"Statement": {"Effect": ")" + effect + R"(",
+        "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*",
+        "Condition": {)" + conditions + "}}}"));
+  };
+  const std::string office = R"({"aws:SourceIp": "10.0.0.0/8"})";
+  set_statement("Allow", R"("StringEquals": {"aws:username": "u1"}, "IpAddress": )" + office);
+  EXPECT_EQ(access_of(selected).summary, "custom rules");
+  EXPECT_EQ(access_of(other).summary, "no access");
+  set_statement("Allow", R"("IpAddress": )" + office);
+  EXPECT_EQ(access_of(other).summary, "custom rules");
+  EXPECT_EQ(access_of(reader).summary, "read photos");
+  set_statement("Deny", R"("NotIpAddress": )" + office);
+  EXPECT_EQ(access_of(reader).summary, "custom rules");
+  EXPECT_EQ(access_of(other).summary, "no access");
+}
+
+TEST_F(KeyAccessTest, a_successor_with_its_own_user_keeps_the_tags) {
+  add_generated_key("first", grants({.read = {"photos"}}));
+  ASSERT_TRUE(change([](access::Transaction& transaction) -> Result<void> {
+    const access::AccessState& current = transaction.state();
+    access::Entity user =
+        access::user_of(current, access::get_key(current, "first").value()->key());
+    access::set_named(*user.mutable_tags(), "team", "guests");
+    PREDA_CHECK(access::save_entity(transaction, std::move(user)));
+    return {};
+  }));
+  add_key_like("first", "wider", grants({.read_write = {"photos"}}));
+  set_bucket(with_policy(photos_, R"({"Statement": {"Effect": "Deny", "Principal": "*",
+      "Action": "s3:*", "Resource": "arn:aws:s3:::photos/*", "Condition":
+      {"StringEquals": {"aws:PrincipalTag/team": "guests"}}}})"));
+  EXPECT_EQ(access_of("wider").summary, "list photos; custom rules");
 }
 
 TEST_F(KeyAccessTest, a_successor_with_other_permissions_is_independent) {
