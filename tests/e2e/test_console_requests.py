@@ -155,6 +155,24 @@ class Reasons(ConsoleTest):
 
         wait_for("the filters match a rejected request", the_server_matches_it_too, 90)
 
+    def test_keys_denied_in_a_batch_have_a_reason(self):
+        bucket = self.bucket("batch")
+        protect = deny("Keep", f"{bucket}/keep/*", Action="s3:DeleteObject")
+        erin = self.s3_of(self.user("erin", READ_ALL, protect))
+        page = self.watch()
+        field(page, "Errors only").check()
+        keys = [{"Key": key} for key in ("free", "keep/a", "keep/b")]
+
+        def is_shown():
+            erin.delete_objects(Bucket=bucket, Delete={"Objects": keys})
+            return row(page, "DeleteObjects").count() > 0
+
+        wait_for("the request is shown as an error", is_shown, 30)
+        shown = row(page, "DeleteObjects").first
+        expect(shown).to_contain_text("Denied keys: 2 of 3, starting with keep/a")
+        button(shown, "Test access").click()
+        expect(page.get_by_role("status", name="Decision")).to_contain_text('Sid "Keep"')
+
     def test_the_trace_prints_a_command_that_repeats_the_decision(self):
         bucket = self.bucket("printed")
         local = {"Condition": {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}}

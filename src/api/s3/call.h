@@ -57,6 +57,7 @@ struct Reply {
   // Of an error that was told in a body, behind a head that said 200; for the log and the metrics.
   std::string_view error_code{};
   std::string error_detail{};
+  std::shared_ptr<const Denial> denial{};  // of a part of a successful request; for traces
 };
 Reply xml_reply(std::string document);
 

@@ -460,6 +460,7 @@ Task<void> Gateway::answer(http::Exchange& exchange, S3Result<Reply> outcome, Tr
     co_return;
   }
   trace.status = outcome->status;
+  if (outcome->denial != nullptr) trace.denial = outcome->denial;
   if (outcome->is_sent) {
     trace.code = outcome->error_code;
     if (trace.detail.empty()) trace.detail = outcome->error_detail;

@@ -1,3 +1,7 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "model/limits.h"
@@ -66,6 +70,24 @@ std::string delete_result_xml(const DeleteDocument& document, const Outcomes& ou
   return std::move(xml).take();
 }
 
+// Explains the first denied key. Null if there is none.
+std::shared_ptr<const Denial> denial_of_keys(const DeleteDocument& document,
+                                             const Outcomes& outcomes) {
+  const auto is_denied = [](const S3Result<meta::DeleteResult>& each) {
+    return !each && each.error().code == S3Code::AccessDenied;
+  };
+  const auto first = std::ranges::find_if(outcomes, is_denied);
+  if (first == outcomes.end()) return nullptr;
+  const S3Error& error = first->error();
+  Denial denial = error.denial != nullptr ? *error.denial : Denial{std::string{error.text()}};
+  if (denial.reason.ends_with('.')) denial.reason.pop_back();
+  const DeleteEntry& entry = document.entries[static_cast<std::size_t>(first - outcomes.begin())];
+  denial.reason +=
+      fmt::format(". Denied keys: {} of {}, starting with {}",
+                  std::ranges::count_if(outcomes, is_denied), outcomes.size(), entry.key);
+  return std::make_shared<const Denial>(std::move(denial));
+}
+
 Task<S3Result<Outcomes>> delete_entries(Call& call, const DeleteDocument& document) {
   Outcomes outcomes;
   std::vector<meta::VersionToDelete> permitted;
@@ -112,7 +134,9 @@ Task<S3Result<Reply>> delete_objects(Call& call) {
     call.also_done.push_back({"BATCH.DELETE.OBJECT", call.bucket(), std::move(key), std::nullopt,
                               outcomes[i]->version_id});
   }
-  co_return xml_reply(delete_result_xml(document, outcomes));
+  Reply reply = xml_reply(delete_result_xml(document, outcomes));
+  reply.denial = denial_of_keys(document, outcomes);
+  co_return reply;
 }
 
 }  // namespace predastore::s3

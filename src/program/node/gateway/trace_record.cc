@@ -128,7 +128,10 @@ activity::TraceRecord trace_record(const s3::RequestReport& report,
                                .received_bytes = report.bytes_in,
                                .sent_bytes = report.bytes_out};
   activity::TraceContext& context = record.context;
-  const bool has_failed = report.status >= 400 || !report.code.empty();
+  // DeleteObjects succeeds even if it is denied for some keys.
+  if (report.api == "s3" && report.denial != nullptr && record.error.empty())
+    record.error = "AccessDenied";
+  const bool has_failed = report.status >= 400 || !record.error.empty();
   if (report.operation != "Unknown")
     record.operation = traced_text(report.operation, kTracedNameBytesMax);
   if (report.caller != nullptr)
