@@ -43,11 +43,14 @@ constexpr Advice kNeededNodeDown{
     "are destroyed, start it with empty disks, or join a new node and run `predastore node replace "
     "{0} --with NEW_NODE --dead`. The status or that command then reports the loss.",
     "start predastore", false, "systemctl"};
+// This node cannot tell a closed port from a firewall's rejection.
 constexpr Advice kNodeDownWithoutQuorum{
     "node_down",
-    "Start the node on its machine, and check the network. If the disk of its data directory has "
-    "failed, first stop the service and mount an empty disk there. If most voters are lost "
-    "permanently, run `systemctl stop predastore` and `predastore recover` on a remaining machine.",
+    "Start the node on its machine. A firewall that rejects UDP makes a running node look stopped, "
+    "so check the status on that machine first. If the node is already running, correct the "
+    "network, and do not recover. If the disk of its data directory has failed, first stop the "
+    "service and mount an empty disk there. If most voters are lost permanently, run `systemctl "
+    "stop predastore` and `predastore recover` on a remaining machine.",
     "start predastore", false, "systemctl"};
 constexpr Advice kNodeUnused{
     "node_unused", "Join or start the node, or remove it if it is not needed.", "node ls"};

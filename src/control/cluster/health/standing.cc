@@ -33,7 +33,7 @@ std::optional<std::string> find_isolation(const ClusterReport& report) {
   for (const NodeReport& node : report.nodes) {
     if (node.id != report.self && node.own && !node.own->metadata_problem)
       return fmt::format("it cannot read the metadata, but node {} can", node.name);
-    // A machine that refuses the connection is reachable, and runs no node.
+    // A refusal usually means that the machine runs no node. The advice for it names the firewall.
     if (node.is_voter && !node.is_up && !node.is_stopped) silent.push_back(node.name);
   }
   if (2 * std::ssize(silent) <= std::ranges::count_if(report.nodes, &NodeReport::is_voter))

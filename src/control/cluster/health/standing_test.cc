@@ -36,6 +36,15 @@ TEST(Standing, the_others_cannot_serve_if_one_of_them_is_stopped) {
   EXPECT_EQ(judge(report).problems.at(0).code(), "node_down");
 }
 
+TEST(Standing, a_refusal_may_come_from_a_firewall_which_the_advice_rules_out_first) {
+  ClusterReport report = alone();
+  report.nodes[1].is_stopped = report.nodes[2].is_stopped = true;
+  const Verdict verdict = judge(report);
+  for (const char* code : {"node_down", "no_quorum"})
+    EXPECT_THAT(problem_with(verdict, code).advice->next_step,
+                ::testing::ContainsRegex("firewall that rejects UDP.*systemctl stop"));
+}
+
 TEST(Standing, a_node_without_a_quorum_is_isolated_if_another_one_reads_the_metadata) {
   ClusterReport report = alone();
   report.nodes[1].is_up = true;

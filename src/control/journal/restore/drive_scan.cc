@@ -37,9 +37,9 @@ Result<void> check_nodes(const Responses& responses, const ScanOptions& options)
   return make_error(
       ErrorCode::Unavailable,
       fmt::format(
-          "failed to reach {}. Any node may hold the newest changes. Start the other "
-          "nodes, which serve their drives even without metadata. For each node that is "
-          "permanently lost, pass "
+          "failed to reach {}. Any node may hold the newest changes. Start the other nodes, which "
+          "serve their drives even without metadata. If they are running, check that no firewall "
+          "blocks UDP on the cluster port. For each node that is permanently lost, pass "
           "--without-node NAME. If you have already restored on another node, just start all nodes",
           fmt::join(silent, ", ")));
 }
