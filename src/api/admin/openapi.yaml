@@ -1009,6 +1009,18 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/SharedSettingList" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/derived-keys:
+    get:
+      operationId: listDerivedKeys
+      summary: "List the keys that other credentials have created"
+      description: "Omits their effective access and their last use."
+      x-audience: operators
+      x-action: predastore:ListKeys
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyList" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/drives/{node}:
     get:
       operationId: listDrives

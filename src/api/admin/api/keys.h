@@ -123,6 +123,7 @@ BOOST_DESCRIBE_STRUCT(Revocation, (), (key, user, role, account, keep_user))
 
 inline constexpr Endpoint<Revocation, KeyList> kRevokeDerived{"POST", "/v1/revocations"};
 inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};
+inline constexpr Endpoint<Empty, KeyList> kListDerivedKeys{"GET", "/v1/derived-keys"};
 inline constexpr Endpoint<CreateKey, KeyWithSecret> kCreateKey{"POST", "/v1/keys"};
 inline constexpr Endpoint<CopyKey, KeyWithSecret> kCopyKey{"POST", "/v1/keys/{id}/copy"};
 inline constexpr Endpoint<ImportKey, Key> kImportKey{"PUT", "/v1/keys/{id}"};

@@ -82,6 +82,16 @@ Task<Result<api::KeyList>> list_keys(const Call& call) {
   co_return co_await with_last_use(call, std::move(list));
 }
 
+Task<Result<api::KeyList>> list_derived_keys(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  api::KeyList list;
+  for (const access::Record* record : state->list(access::records::kKeys)) {
+    if (!record->key().origin().sources().empty())
+      list.keys.push_back(with_owner(call, *state, record->key()));
+  }
+  co_return list;
+}
+
 Task<Result<api::Key>> store_new_key(const Call& call, std::string id, api::ImportKey request) {
   api::Key created;
   AccountEdit edit = [&](AccountEditor& editor) -> Result<void> {
@@ -320,6 +330,9 @@ std::span<const Route> key_routes() {
   static constexpr std::array kRoutes{
       route<list_keys>(api::kListKeys, Audience::operators, "predastore:ListKeys",
                        "List the S3 access keys, without their secrets."),
+      route<list_derived_keys>(api::kListDerivedKeys, Audience::operators, "predastore:ListKeys",
+                               "List the keys that other credentials have created. Omits their "
+                               "effective access and their last use."),
       route<create_key>(
           api::kCreateKey, Audience::operators, "predastore:CreateKey",
           "Create an access key. All nodes accept it within 5 s.",

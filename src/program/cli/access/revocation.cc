@@ -23,9 +23,14 @@ bool returns_with_sign_in(const AccessArguments& given, const api::Key& key) {
 }
 
 void warn_of_derived_keys(const AccessArguments& given, const std::string& source_id) {
-  const auto reply = call_cluster(given.cluster, api::kListKeys);
-  if (reply.exit_code != kExitOk) fmt::print(stderr, "warning: failed to list the derived keys\n");
-  for (const api::Key& key : reply.body.keys) {
+  auto list = call_cluster_quietly(given.cluster, api::kListDerivedKeys);
+  if (!list) {  // a node of an older release has only the slower route
+    auto reply = call_cluster(given.cluster, api::kListKeys);
+    if (reply.exit_code != kExitOk)
+      fmt::print(stderr, "warning: failed to list the derived keys\n");
+    list = std::move(reply.body);
+  }
+  for (const api::Key& key : list->keys) {
     if (!key.derived_from || std::ranges::count(*key.derived_from, source_id) == 0) continue;
     if (key.owner_disabled == true && !returns_with_sign_in(given, key)) continue;
     if (!key.enabled || (key.expires_ms && *key.expires_ms <= wall_now_ms())) continue;
@@ -47,6 +52,16 @@ int revoke_with_derived_keys(const AccessArguments& given, api::Revocation reque
       });
 }
 
+template <class Request>
+int revoke_entity(const AccessArguments& given, const api::EntityDetails& entity,
+                  api::Endpoint<Request, api::Empty> change, const std::string& done,
+                  const Request& request = {}) {
+  const int code = given.confirm(
+      call_cluster(given.cluster, change, {given.account, given.name}, request), done);
+  if (code == kExitOk && entity.id) warn_of_derived_keys(given, *entity.id);
+  return code;
+}
+
 // The id is read first, because a removed user has none.
 template <class Request>
 int revoke_entity(const AccessArguments& given, api::Endpoint<api::Empty, api::EntityDetails> get,
@@ -54,10 +69,7 @@ int revoke_entity(const AccessArguments& given, api::Endpoint<api::Empty, api::E
                   const Request& request = {}) {
   const auto entity = call_cluster(given.cluster, get, {given.account, given.name});
   if (entity.exit_code != kExitOk) return entity.exit_code;
-  const int code = given.confirm(
-      call_cluster(given.cluster, change, {given.account, given.name}, request), done);
-  if (code == kExitOk && entity.body.id) warn_of_derived_keys(given, *entity.body.id);
-  return code;
+  return revoke_entity(given, entity.body, change, done, request);
 }
 
 int key_disable(const AccessArguments& given, bool disables_derived) {
@@ -84,7 +96,7 @@ int user_remove(const AccessArguments& given, bool disables_derived) {
   const auto user = call_cluster(given.cluster, api::kGetUser, {given.account, given.name});
   if (user.exit_code != kExitOk) return user.exit_code;
   const int code = disables_derived ? revoke_with_derived_keys(given, {.user = given.name}, done)
-                                    : revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
+                                    : revoke_entity(given, user.body, api::kRemoveUser, done);
   if (code == kExitOk) warn_of_bucket_policies(user.body);
   if (code == kExitOk && user.body.person)
     fmt::print(stderr,
