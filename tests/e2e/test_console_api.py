@@ -421,6 +421,29 @@ class ConsoleApi(JoinedClusterTest):
             400,
         )
 
+    def test_small_objects_of_a_zip_file_are_read_concurrently(self) -> None:
+        bucket = self.bucket("many-small")
+        objects = {f"{number:03}": b"%d" % number * 1000 for number in range(100)}
+        objects["050"] *= 200  # streamed between the others
+        for key, body in objects.items():
+            self.s3.put_object(Bucket=bucket, Key=key, Body=body)
+        trace = {"bucket": bucket, "operation": "GetObject", "cursor": ""}
+        reads: list[dict[str, Any]] = []
+
+        def poll() -> bool:
+            page = self.root.request("POST", "v1/trace", trace).json()
+            trace["cursor"] = page["cursor"]
+            reads.extend(page["requests"])
+            return len(reads) >= len(objects)
+
+        poll()
+        self.assertEqual(list(self.archive(query(bucket=bucket)).items()), list(objects.items()))
+        harness.wait_for("the trace has all reads", poll)
+        self.assertEqual(len(reads), len(objects))
+        ends = [each["time_ms"] for each in reads]
+        start = min(each["time_ms"] - each["duration_us"] / 1000 for each in reads)
+        self.assertGreater(sum(each["duration_us"] for each in reads) / 1000, max(ends) - start + 1)
+
     def test_a_read_error_fails_the_zip_download(self) -> None:
         bucket = self.bucket("partly-readable")
         for key in "ab":

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "console/signing.h"
 #include "console/xml_elements.h"
 #include "console/zip_writer.h"
+#include "env/concurrently.h"
 #include "s3wire/dates.h"
 #include "s3wire/query.h"
 #include "telemetry/log.h"
@@ -31,6 +34,9 @@ constexpr int kThrottledAttemptsMax = 30;
 constexpr Duration kCheckDuration = 3s;
 constexpr std::uint64_t kCheckedMin = 100;
 constexpr std::size_t kUnreadableMax = 100;
+// The small objects of a batch are read concurrently, into at most 4 MiB.
+constexpr std::size_t kBatchObjects = 16;
+constexpr std::uint64_t kSmallObjectMaxBytes = 256 << 10;
 
 // The archive on its way to the browser.
 class Archive {
@@ -82,10 +88,16 @@ struct Entry {
   Archive* archive;
   std::string name;
   bool is_folder_marker;  // without data, it becomes the directory of `name`
+
+  void begin(std::uint64_t size_bytes, std::int64_t modified_s) const {
+    const bool is_directory = is_folder_marker && size_bytes == 0 && name.contains('/');
+    archive->begin_entry(is_directory ? name.substr(0, name.rfind('/') + 1) : name, size_bytes,
+                         modified_s);
+  }
 };
 
 // A request whose successful response becomes `entry`, if that is set. Other bodies,
-// which are listings and errors, are collected.
+// which are listings, errors and small objects, are collected.
 class ArchiveRequest final : public GatewayExchange {
  public:
   ArchiveRequest(http::Exchange& connection, http::RequestHead head, const Entry* entry)
@@ -94,6 +106,14 @@ class ArchiveRequest final : public GatewayExchange {
   unsigned status() const { return status_; }
   bool is_complete() const { return is_finished_ && !is_aborted_; }
   std::string take_text() { return std::move(text_); }
+  std::int64_t modified_s() const { return pending_.modified_s; }
+  // A longer body stays incomplete.
+  void limit_text(std::size_t bytes_max) { text_bytes_max_ = bytes_max; }
+
+  // The connection has room for one observer, and only the request that writes to it can wait.
+  void tell_waits(std::function<void(bool)> told) override {
+    if (entry_ != nullptr) GatewayExchange::tell_waits(std::move(told));
+  }
 
   Task<Result<void>> respond(http::ResponseHead head, Buffer bytes) override {
     begin(std::move(head), bytes.size());
@@ -103,13 +123,15 @@ class ArchiveRequest final : public GatewayExchange {
   }
   void begin(http::ResponseHead head, std::optional<std::uint64_t> content_length) override {
     status_ = head.status;
-    if (status_ != 200 || entry_ == nullptr) return;
-    PREDA_ASSERT(content_length.has_value());
-    pending_ = {*content_length,
+    if (status_ != 200) return;
+    PREDA_ASSERT(content_length.has_value() || entry_ == nullptr);
+    pending_ = {content_length.value_or(0),
                 s3::parse_http_date(head.headers.get("last-modified")).value_or(0)};
   }
   Task<Result<void>> write(BufferChain chain) override {
     if (start_entry()) co_return co_await entry_->archive->write(std::move(chain));
+    if (status_ == 200 && pending_.size_bytes > text_bytes_max_)
+      co_return make_error(ErrorCode::Unavailable, "the object has grown since its listing");
     for (const Buffer& buffer : chain.buffers()) text_ += buffer.text();
     co_return Result<void>{};
   }
@@ -131,13 +153,7 @@ class ArchiveRequest final : public GatewayExchange {
   // Until its first write, the gateway may replace the response with an error.
   bool start_entry() {
     const bool is_entry = status_ == 200 && entry_ != nullptr;
-    if (is_entry && !has_sent_head_) {
-      std::string name = entry_->name;
-      if (entry_->is_folder_marker && pending_.size_bytes == 0 &&
-          name.find('/') != std::string::npos)
-        name.resize(name.rfind('/') + 1);
-      entry_->archive->begin_entry(std::move(name), pending_.size_bytes, pending_.modified_s);
-    }
+    if (is_entry && !has_sent_head_) entry_->begin(pending_.size_bytes, pending_.modified_s);
     has_sent_head_ = true;
     return is_entry;
   }
@@ -146,6 +162,7 @@ class ArchiveRequest final : public GatewayExchange {
   EntryHead pending_{};
   unsigned status_ = 0;
   std::string text_;
+  std::size_t text_bytes_max_ = std::string::npos;
   bool has_sent_head_ = false;
   bool is_finished_ = false;
   bool is_aborted_ = false;
@@ -163,15 +180,18 @@ class FolderDownload {
     // The name of an entry depends on later keys, so the listing comes first.
     PREDA_CO_CHECK(co_await list_keys());
     std::vector<std::string_view> relative;
-    for (const std::string_view key : keys_) relative.push_back(key.substr(selection_.base.size()));
+    for (const auto& [key, is_small] : keys_)
+      relative.push_back(std::string_view{key}.substr(selection_.base.size()));
     std::string report_name = "NOT-DOWNLOADED.txt";
     while (keys_.contains(selection_.base + report_name)) report_name.insert(0, "_");
     if (selection_.reports_unreadable) relative.emplace_back(report_name);
     const std::vector<std::string> names = unique_entry_names(relative);
     auto name = names.begin();
-    for (const std::string& key : keys_) {
-      PREDA_CO_CHECK(co_await add_object(key, *name));
-      ++name;
+    for (auto next = keys_.begin(); next != keys_.end();) {
+      std::vector<Object> batch;
+      for (; next != keys_.end() && batch.size() < kBatchObjects; ++next, ++name)
+        batch.push_back({next->first, *name, next->second});
+      PREDA_CO_CHECK(co_await add_batch(std::move(batch)));
     }
     if (!report_.empty()) {
       PREDA_CO_CHECK(co_await add_report(names.back()));
@@ -183,7 +203,7 @@ class FolderDownload {
     PREDA_CO_CHECK(co_await list_keys());
     DownloadCheck result{.objects = keys_.size()};
     const Instant deadline = access_.clock.now() + kCheckDuration;
-    for (const std::string& key : keys_) {
+    for (const auto& [key, is_small] : keys_) {
       if (result.unreadable.size() == kUnreadableMax) break;
       if (result.checked >= kCheckedMin && access_.clock.now() >= deadline) break;
       PREDA_CO_TRY(const Outcome outcome, co_await send("HEAD", target_of(key), nullptr));
@@ -199,8 +219,17 @@ class FolderDownload {
     unsigned status = 0;
     bool is_complete = false;
     std::string text{};
+    std::int64_t modified_s = 0;
 
     bool is_ok() const { return status == 200 && is_complete; }
+    bool is_rejected() const { return status >= 400 && status <= 404; }
+  };
+
+  struct Object {
+    std::string key;
+    std::string name;  // of its entry
+    bool is_small = false;
+    Outcome read_ahead{};
   };
 
   std::string file_name() const {
@@ -214,7 +243,7 @@ class FolderDownload {
   }
 
   Task<Result<void>> list_keys() {
-    keys_ = selection_.keys;
+    for (const std::string& key : selection_.keys) keys_.emplace(key, false);
     for (const std::string& prefix : selection_.prefixes) {
       PREDA_CO_CHECK(co_await add_folder(prefix));
     }
@@ -228,11 +257,15 @@ class FolderDownload {
       PREDA_CO_TRY(const Outcome outcome, co_await send("GET", target, nullptr));
       if (!outcome.is_ok()) co_return read_error(prefix, outcome);
       const std::string& page = outcome.text;
-      for (const std::string& encoded : element_texts(page, "Key")) {
-        std::string key = s3::decode_query(encoded).value_or(encoded);
+      const std::vector<std::string> encoded = element_texts(page, "Key");
+      const std::vector<std::string> sizes = element_texts(page, "Size");
+      for (std::size_t i = 0; i < encoded.size(); ++i) {
+        std::string key = s3::decode_query(encoded[i]).value_or(encoded[i]);
         if (key == selection_.base) continue;  // the marker of the folder itself
         directory_bytes_ += kDirectoryEntryBytes + key.size();
-        keys_.insert(std::move(key));
+        const auto size_bytes =
+            i < sizes.size() ? parse_integer<std::uint64_t>(sizes[i]) : std::nullopt;
+        keys_[std::move(key)] = size_bytes && *size_bytes <= kSmallObjectMaxBytes;
       }
       if (directory_bytes_ > kDirectoryMaxBytes)
         co_return make_error(ErrorCode::InvalidArgument,
@@ -243,13 +276,38 @@ class FolderDownload {
     }
   }
 
-  Task<Result<void>> add_object(std::string key, std::string name) {
-    const Entry entry{&archive_, std::move(name), key.ends_with('/')};
-    PREDA_CO_TRY(const Outcome outcome, co_await send("GET", target_of(key), &entry));
+  Task<Result<void>> add_batch(std::vector<Object> batch) {
+    const auto read = std::bind_front(&FolderDownload::read_ahead, this);
+    PREDA_CO_CHECK(co_await for_each_concurrently(access_.clock, batch, read));
+    for (Object& object : batch) {
+      PREDA_CO_CHECK(co_await add_object(std::move(object)));
+    }
+    co_return Result<void>{};
+  }
+
+  // One attempt, so that the requests of a batch do not compete for a rate limit for long.
+  Task<Result<void>> read_ahead(Object& object) {
+    if (!object.is_small) co_return Result<void>{};
+    PREDA_CO_TRY(object.read_ahead,
+                 co_await send_once("GET", target_of(object.key), nullptr, kSmallObjectMaxBytes));
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> add_object(Object object) {
+    const std::string& key = object.key;
+    const Entry entry{&archive_, std::move(object.name), key.ends_with('/')};
+    Outcome& outcome = object.read_ahead;
+    if (outcome.is_ok()) {
+      entry.begin(outcome.text.size(), outcome.modified_s);
+      BufferChain data{Buffer::take(std::move(outcome.text))};
+      PREDA_CO_CHECK(co_await archive_.write(std::move(data)));
+    } else if (!outcome.is_rejected()) {
+      PREDA_CO_TRY(outcome, co_await send("GET", target_of(key), &entry));
+    }
     if (outcome.is_ok()) co_return co_await archive_.end_entry();
     if (was_deleted_since(key, outcome)) co_return Result<void>{};
-    const bool is_rejected = outcome.status >= 400 && outcome.status <= 404;
-    if (!selection_.reports_unreadable || !is_rejected) co_return read_error(key, outcome);
+    if (!selection_.reports_unreadable || !outcome.is_rejected())
+      co_return read_error(key, outcome);
     // Quoted, because a key can contain line breaks.
     report_ += fmt::format("{}: {}\n", encode_json(key), cause_of(outcome));
     if (report_.size() > kDirectoryMaxBytes) co_return read_error(key, outcome);
@@ -271,17 +329,24 @@ class FolderDownload {
            !selection_.keys.contains(key);
   }
 
+  Task<Result<Outcome>> send_once(std::string method, std::string target, const Entry* entry,
+                                  std::size_t text_bytes_max) {
+    http::RequestHead head{.method = std::move(method), .target = std::move(target), .headers = {}};
+    for (const http::Header& header : access_.browser.request().headers.entries()) {
+      if (is_condition_header(header.name)) head.headers.add(header.name, header.value);
+    }
+    PREDA_CO_CHECK(sign_request(head, access_.session, {access_.region, access_.clock.wall_now()}));
+    ArchiveRequest request{access_.browser, std::move(head), entry};
+    request.limit_text(text_bytes_max);
+    co_await request.send_to(access_.gateway);
+    Outcome outcome{request.status(), request.is_complete(), request.take_text(),
+                    request.modified_s()};
+    co_return outcome;
+  }
+
   Task<Result<Outcome>> send(std::string method, std::string target, const Entry* entry) {
     for (int attempt = 1;; ++attempt) {
-      http::RequestHead head{.method = method, .target = target, .headers = {}};
-      for (const http::Header& header : access_.browser.request().headers.entries()) {
-        if (is_condition_header(header.name)) head.headers.add(header.name, header.value);
-      }
-      PREDA_CO_CHECK(
-          sign_request(head, access_.session, {access_.region, access_.clock.wall_now()}));
-      ArchiveRequest request{access_.browser, std::move(head), entry};
-      co_await request.send_to(access_.gateway);
-      Outcome outcome{request.status(), request.is_complete(), request.take_text()};
+      PREDA_CO_TRY(Outcome outcome, co_await send_once(method, target, entry, std::string::npos));
       // The response to HEAD has no error code.
       const bool is_throttled = method == "HEAD" ? outcome.status == 503
                                                  : element_text(outcome.text, "Code") == "SlowDown";
@@ -319,7 +384,7 @@ class FolderDownload {
   GatewayAccess access_;
   Selection selection_;
   std::string path_;
-  std::set<std::string> keys_;
+  std::map<std::string, bool> keys_;  // whether a listing has shown that the object is small
   std::size_t directory_bytes_ = 0;
   std::string report_;  // a line for each unreadable object
   Archive archive_;

@@ -20,7 +20,7 @@ class GatewayExchange : public http::Exchange, private http::BodyReader {
 
   Task<void> send_to(const http::Handler& gateway) {
     co_await gateway(*this);
-    connection_.tell_waits({});
+    tell_waits({});
   }
 
   const http::RequestHead& request() const override { return head_; }
