@@ -25,6 +25,7 @@ SOURCE = r"\.(?:cc|h|py|proto|mjs|md|yaml)"
 # Examples, and names that belong to others (system calls, protocols, programs).
 IGNORED = set("""
     drive.id drive.key s3.pem s3.key x_test.cc x_fuzz.cc x_bench.cc rmem_max wmem_max gf_gen_cauchy1_matrix https_proxy fail_duration node.pem ListBucket
+    CaUsedAsEndEntity
 """.split())
 # Wrappers, and the files that define their options.
 OPTION_SOURCES = {"scripts/test": "tools/ci/pipeline.py", "scripts/soak": "tools/ci/pipeline.py"}
@@ -270,9 +271,12 @@ class Checker:
         self.endpoints(page, text)
         self.history(page, text)
         self.procedures(page, text)
+        is_recipe = page.startswith("docs/applications/")  # It names other programs' files and settings.
         for number, code, is_block in code_of(text):
-            self.names(page, number, code)
             self.command(page, number, code)
+            if is_recipe:
+                continue
+            self.names(page, number, code)
             if not is_block:
                 self.identifiers(page, number, code)
                 self.key(page, number, code)
@@ -329,7 +333,7 @@ class Checker:
         for number, line in enumerate((ROOT / page).read_text().splitlines(), 1):
             for message in re.findall(r'"([^"]+)"', line):
                 self.checked += 1
-                if message not in source:
+                if not all(part in source for part in re.split(r"\b[A-Z]+\b", message)):  # Placeholders are in upper case.
                     self.problem(page, number, f'no message contains "{message}"')
 
     def release(self):

@@ -84,7 +84,8 @@ class InABrowser(harness.ClusterTest):
         reader = manual.Reader.of_cluster(self.cluster, {"https://app.example.com": self.origin})
         reader.follow(*task)
         reader.values["photos"] = "avatars"
-        (client,) = manual.blocks("guides/clients.md", "Python", "python")
+        (program,) = manual.blocks("applications/python.md", "Set up", "python")
+        client = program.partition("target = ")[0]
         (sign,) = manual.blocks(*task, "python")
         url = reader.run(shlex.join([sys.executable, "-c", f"{client}{sign}print(url)"])).strip()
         (upload,) = manual.blocks(*task, "js")

@@ -177,19 +177,6 @@ class GettingStarted(LocalTest):
             self.assertIn("stopped 3 nodes", output)
             self.assertEqual("uses Debian 12's RocksDB 7.8" in output, warns, output)
 
-    def test_the_examples_of_the_client_guide_work(self):
-        cluster = harness.Cluster(nodes=1, rs="1+0")
-        self.addCleanup(cluster.close)
-        guide = (harness.ROOT / "docs/guides/clients.md").read_text(encoding="utf-8")
-        (self.base / "photos").mkdir()
-        (self.base / "photos" / "cat.jpg").write_text("cat")
-        for title, program in (("AWS CLI", ("sh", "-e")), ("Python", (sys.executable,)),
-                               ("rclone", ("sh", "-e"))):
-            block = re.search(rf"(?ms)^## {title}$.*?^```\w*\n(.*?)^```", guide)[1]
-            output = self.shell(*program, "-c", block, env=cluster.client_env())
-        self.assertRegex(output, r"3 cat.jpg")
-        self.assertRegex(output, r"5 hello")
-
 
 if __name__ == "__main__":
     harness.main()

@@ -61,8 +61,8 @@ def menu_of(index: str) -> list[object]:
 def on_config(config: dict[str, object]) -> None:
     commands = [{page.stem: str(page.relative_to(DOCS))}
                 for page in sorted((DOCS / "reference/commands").glob("*.md"))]
-    config["nav"] = [*menu_of("README.md"), {"All commands": commands},
-                     {"Internals": menu_of(INTERNALS)}]
+    config["nav"] = [*menu_of("README.md"), {"Applications": menu_of("applications/README.md")},
+                     {"All commands": commands}, {"Internals": menu_of(INTERNALS)}]
 
 
 def on_page_markdown(markdown: str, **context: Any) -> str:
