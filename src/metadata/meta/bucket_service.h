@@ -117,7 +117,7 @@ class BucketService : public virtual Client {
   Task<Result<BucketPage>> bucket_page(BucketQuery wanted, Instant deadline);
   // Answers with how it is then. NotFound "bucket"; Conflict: the ring has fewer nodes than the
   // scheme needs.
-  Task<Result<BucketRecord>> set_bucket_options(BucketOptions options, Instant deadline);
+  Task<Result<BucketRecord>> set_bucket_options(BucketOptions options, WriteDeadline deadline);
   // In order of names; `largest` not 0: so many, those with the most bytes first. None of buckets
   // that are not counted yet.
   Task<Result<std::vector<BucketUse>>> bucket_uses(std::uint32_t largest, Instant deadline);

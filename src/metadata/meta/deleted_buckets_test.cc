@@ -116,6 +116,16 @@ TEST_F(DeletedBuckets, only_the_placement_of_one_can_change) {
   EXPECT_FALSE(run(service().set_bucket_options(options, soon())));
 }
 
+TEST_F(DeletedBuckets, an_option_for_an_earlier_bucket_of_the_name_is_rejected) {
+  BucketOptions options;
+  options.bucket = "b";
+  options.keep_deleted_ms = 0;
+  const WriteDeadline earlier{soon(), Incarnation{bucket_.incarnation.value() + 1}};
+  EXPECT_EQ(reason_of(run(service().set_bucket_options(options, earlier))), Reason::no_bucket);
+  const WriteDeadline current{soon(), bucket_.incarnation};
+  EXPECT_TRUE(run(service().set_bucket_options(options, current)));
+}
+
 TEST_F(DeletedBuckets, one_without_a_period_is_kept_only_for_its_rows) {
   set_period(0);
   delete_bucket();

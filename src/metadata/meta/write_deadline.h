@@ -36,6 +36,7 @@ struct WriteDeadline {
   WriteDeadline(Instant when) : at(when) {}  // NOLINT: most writes have no more than a time
   WriteDeadline(Instant when, std::function<bool()> wanted)
       : at(when), is_wanted(std::move(wanted)) {}
+  WriteDeadline(Instant when, Incarnation bucket) : at(when), incarnation(bucket) {}
   Instant at;
   // Asked before each try: false once its client no longer waits. Nothing is asked after the call.
   std::function<bool()> is_wanted;

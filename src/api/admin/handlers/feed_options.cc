@@ -50,7 +50,7 @@ Task<Result<FeedSettings>> fetch_feed_settings(meta::Client& meta, Incarnation b
 }
 
 Task<Result<void>> store_feed_settings(meta::Client& meta, std::string bucket,
-                                       FeedSettings settings, Instant deadline) {
+                                       FeedSettings settings, meta::WriteDeadline deadline) {
   if (settings.is_empty()) co_return Result<void>{};
   meta::pb::SetFeedOptions command;
   command.set_bucket(std::move(bucket));
@@ -61,8 +61,7 @@ Task<Result<void>> store_feed_settings(meta::Client& meta, std::string bucket,
   options.set_keep_ms(settings.keep_ms.value_or(0));
   options.set_bytes_max(settings.bytes_max.value_or(0));
   options.set_refuses_when_full(settings.refuses_when_full.value_or(false));
-  meta::WriteDeadline until{deadline};
-  co_return co_await meta.submit(std::move(command), std::move(until));
+  co_return co_await meta.submit(std::move(command), std::move(deadline));
 }
 
 }  // namespace predastore::admin

@@ -24,6 +24,6 @@ Result<FeedSettings> parse_feed_settings(const api::SetBucket& request);
 Task<Result<FeedSettings>> fetch_feed_settings(meta::Client& meta, Incarnation bucket,
                                                Instant deadline);
 Task<Result<void>> store_feed_settings(meta::Client& meta, std::string bucket,
-                                       FeedSettings settings, Instant deadline);
+                                       FeedSettings settings, meta::WriteDeadline deadline);
 
 }  // namespace predastore::admin

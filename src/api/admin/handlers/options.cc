@@ -156,8 +156,10 @@ Task<Result<api::Bucket>> show_bucket(const Call& call) {
 }
 
 // Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
-Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOptions options) {
-  if (!options.rs) co_return co_await call.meta.set_bucket_options(options, call.deadline());
+Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOptions options,
+                                                Incarnation bucket) {
+  const auto until = [&call, bucket] { return meta::WriteDeadline{call.deadline(), bucket}; };
+  if (!options.rs) co_return co_await call.meta.set_bucket_options(options, until());
   PREDA_CO_TRY(
       const meta::BucketDocument before,
       co_await call.meta.get_bucket_document(options.bucket, meta::kChosenRs, call.deadline()));
@@ -165,11 +167,11 @@ Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOp
   choice.bucket = options.bucket;
   choice.name = meta::kChosenRs;
   choice.value = to_text(*options.rs);
-  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, call.deadline()));
-  auto changed = co_await call.meta.set_bucket_options(options, call.deadline());
+  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, until()));
+  auto changed = co_await call.meta.set_bucket_options(options, until());
   if (changed || changed.error().code != ErrorCode::Conflict) co_return changed;
   choice.value = before.value;
-  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, call.deadline()));
+  PREDA_CO_CHECK(co_await call.meta.set_bucket_document(choice, until()));
   co_return changed;
 }
 
@@ -257,16 +259,17 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   const bool may_be_deleted = call.caller.identity == nullptr && api::has_no_fields(sharing);
   auto lookup = may_be_deleted ? call.meta.get_stored_bucket(options.bucket, call.deadline())
                                : call.meta.get_bucket(options.bucket, call.deadline());
-  PREDA_CO_CHECK(co_await std::move(lookup));
+  PREDA_CO_TRY(const BucketRecord found, co_await std::move(lookup));
   const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
   PREDA_CO_CHECK(co_await cluster::check_bucket_choice(chooser, options));
   if (request.leading_slashes) {
     PREDA_CO_CHECK(co_await set_leading_slashes(call, *request.leading_slashes));
   }
-  PREDA_CO_CHECK(co_await store_feed_settings(call.meta, options.bucket, feed, call.deadline()));
+  const meta::WriteDeadline until{call.deadline(), found.incarnation};
+  PREDA_CO_CHECK(co_await store_feed_settings(call.meta, options.bucket, feed, until));
   if (options.keep_deleted_ms)
     log_trash_period(options.bucket, *options.keep_deleted_ms, call.caller.name());
-  PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, options));
+  PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, options, found.incarnation));
   if (!api::has_no_fields(sharing)) {
     const ApplyTarget target{call.env, call.meta, call.identities};
     Result<void> changed = co_await set_bucket_access(target, bucket.name, sharing);

@@ -224,7 +224,8 @@ Task<Result<api::Trash>> configure_trash(const Call& call, api::ConfigureTrash r
       "set the period to " + trash_period_text(options.keep_deleted_ms.value_or(0))));
   if (options.keep_deleted_ms) {
     log_trash_period(options.bucket, *options.keep_deleted_ms, call.caller.name());
-    PREDA_CO_CHECK(co_await call.meta.set_bucket_options(options, call.deadline()));
+    const meta::WriteDeadline until{call.deadline(), bucket.incarnation};
+    PREDA_CO_CHECK(co_await call.meta.set_bucket_options(options, until));
   }
   PREDA_CO_TRY(meta::TrashSummary summary, co_await fetch_trash(call));
   co_return co_await describe_trash(call, std::move(summary));

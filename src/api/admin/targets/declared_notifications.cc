@@ -267,7 +267,7 @@ Task<Result<void>> DeclaredNotifications::write_bucket(const BucketChange& chang
   if (access::owning_account(*state_, bucket.owner) != account_id_)
     co_return make_error(ErrorCode::InvalidArgument, "it belongs to another account");
   until.incarnation = bucket.incarnation;
-  PREDA_CO_CHECK(co_await store_feed_settings(meta_, change.name, change.options, until.at));
+  PREDA_CO_CHECK(co_await store_feed_settings(meta_, change.name, change.options, until));
   if (!change.rules) co_return Result<void>{};
   events::RulesChange rules{change.name, *change.rules};
   co_return co_await events::store_rules(meta_, std::move(rules), until);

@@ -169,7 +169,8 @@ Task<Result<bool>> SchemeGrowth::raise_bucket(BucketRecord bucket, Instant deadl
   meta::BucketOptions options;
   options.bucket = bucket.name;
   options.rs = target_rs();
-  const auto changed = co_await meta_.set_bucket_options(std::move(options), deadline);
+  const meta::WriteDeadline until{deadline, bucket.incarnation};
+  const auto changed = co_await meta_.set_bucket_options(std::move(options), until);
   if (!changed && changed.error().code == ErrorCode::NotFound) co_return false;  // deleted
   if (!changed) co_return changed.error();
   telemetry::log_info(

@@ -191,7 +191,8 @@ Task<Result<bool>> PoolFollower::leave_default(const Facts* facts) {
     meta::BucketOptions options;
     options.bucket = bucket.name;
     options.pool = substitute;
-    PREDA_CO_CHECK(co_await meta_.set_bucket_options(std::move(options), deadline()));
+    const meta::WriteDeadline until{deadline(), bucket.incarnation};
+    PREDA_CO_CHECK(co_await meta_.set_bucket_options(std::move(options), until));
     is_changed = true;
   }
   if (!chosen.is_default()) co_return is_changed;

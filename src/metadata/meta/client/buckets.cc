@@ -145,9 +145,9 @@ Task<Result<BucketPage>> BucketService::bucket_page(BucketQuery wanted, Instant 
 }
 
 Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions options,
-                                                             Instant deadline) {
+                                                             WriteDeadline deadline) {
   if (options.keep_deleted_ms) {
-    PREDA_CO_CHECK(co_await require_level(feature::kTrash, "the trash", deadline));
+    PREDA_CO_CHECK(co_await require_level(feature::kTrash, "the trash", deadline.at));
   }
   contexts_->forget(options.bucket);
   pb::SetBucketOptions request;

@@ -232,7 +232,8 @@ class SettingsWriter {
       meta::BucketOptions options;
       options.bucket = bucket_.name;
       options.quota_bytes = value ? settings_.quota_bytes : 0;
-      PREDA_CO_CHECK(co_await metadata.set_bucket_options(std::move(options), deadline.at));
+      const meta::WriteDeadline until{deadline.at, bucket_.incarnation};
+      PREDA_CO_CHECK(co_await metadata.set_bucket_options(std::move(options), until));
     } else if (name == meta::kLifecycleDocument) {
       meta::LifecycleRulesChange rules{bucket_.name};
       if (value) {
