@@ -36,7 +36,7 @@ class WithoutServer(CommandTest):
 
     def test_the_help_names_the_kind_of_each_value(self):
         text = self.output("help bucket lifecycle create")
-        for term in "--config FILE", "--larger-than SIZE", "--prefix PREFIX", "--enabled {on,off}":
+        for term in "--config FILE", "--larger-than SIZE", "--prefix PREFIX", "--enabled on|off":
             self.assertIn(term, text)
         self.assertNotIn("TEXT", text)
 
