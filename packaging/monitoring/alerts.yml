@@ -39,7 +39,7 @@ groups:
           severity: critical
         annotations:
           summary: "Chunks in {{ $labels.job }} have too few intact shards."
-          runbook: guides/drives.md#repair-does-not-finish
+          runbook: guides/drives.md#objects-are-damaged-beyond-repair
 
       - alert: PredastoreDriveFull
         expr: max by (job) (predastore_cluster_drives{state="full"}) > 0

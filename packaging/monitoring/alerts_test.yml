@@ -63,11 +63,11 @@ tests:
           - exp_labels: {job: predastore, severity: critical}
             exp_annotations:
               summary: Chunks in predastore have too few intact shards.
-              runbook: guides/drives.md#repair-does-not-finish
+              runbook: guides/drives.md#objects-are-damaged-beyond-repair
           - exp_labels: {job: predastore-again, severity: critical}
             exp_annotations:
               summary: Chunks in predastore-again have too few intact shards.
-              runbook: guides/drives.md#repair-does-not-finish
+              runbook: guides/drives.md#objects-are-damaged-beyond-repair
 
   - interval: 1m
     input_series:

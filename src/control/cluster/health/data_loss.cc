@@ -41,7 +41,9 @@ constexpr auto kLossAdvice = std::to_array<StepAdvice>({
      "run `predastore drive add PATH`. If machines were restored from snapshots, follow \"Restore "
      "all machines\" in the recovery guide. Otherwise the listed objects are lost: upload them "
      "again, or delete them. To delete a version, specify its id, because a delete marker does not "
-     "remove it. If it cannot be deleted, run `predastore heal acknowledge`.",
+     "remove it. In a bucket with a trash, the lost version then moves there; follow \"Objects are "
+     "damaged beyond repair\" in the drives guide. If a version cannot be deleted, run `predastore "
+     "heal acknowledge`.",
      "heal lost"},
 });
 

@@ -59,8 +59,8 @@ void print_damaged(const api::Heal& heal) {
     fmt::print("to list all affected objects by name, run `predastore heal lost`\n");
   if (std::ranges::any_of(heal.damaged, is_retained))
     fmt::print(
-        "a retained version stays until it expires or is purged; see "
-        "`predastore standby purge --help`\n");
+        "a deleted or overwritten version stays until it expires or is removed; see "
+        "`predastore trash rm --help`, or on a standby `predastore standby purge --help`\n");
   if (heal.chunks_acknowledged > 0)
     fmt::print("the loss of {} is acknowledged; later losses are listed first\n",
                counted(heal.chunks_acknowledged, "chunk"));
