@@ -143,6 +143,34 @@ class Disks(test_server_directory.DirectoryTest):
             self.wait_redundant()
             self.assertEqual(self.states(), ["ok"] * 3)
 
+    @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
+    def test_a_mount_of_the_service_sandbox_is_not_expected_outside_it(self):
+        _, plain, mounted = self.directories
+        disk = self.base / "disk"
+        for directory in plain, mounted, disk:
+            directory.mkdir()
+        # systemd binds a state directory onto itself, whether or not a disk is mounted there.
+        mounts = (plain, plain), (disk, mounted), (mounted, mounted)
+        for source, point in mounts:
+            subprocess.run(["mount", "--make-private", "--bind", source, point], check=True)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", "--quiet", point], check=False)
+        self.create()
+        self.end(self.process)
+        for _, point in mounts:
+            subprocess.run(["umount", point], check=True)
+
+        self.start("without the disk")
+        self.assertEqual(self.states(), ["ok", "ok", "failed"])
+        self.end(self.process)
+        self.assertEqual(list(mounted.iterdir()), [])
+
+        subprocess.run(["mount", "--bind", disk, mounted], check=True)
+        shutil.rmtree(plain)
+        plain.mkdir()
+        self.start("with an empty directory that never was a disk")
+        self.assertTrue((plain / "drive.id").exists())
+        self.wait_redundant()
+
 
 if __name__ == "__main__":
     if not os.environ.get(PRIVATE_MOUNTS):

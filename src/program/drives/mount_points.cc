@@ -3,7 +3,9 @@
 #include <mntent.h>
 
 #include <cstdio>
+#include <map>
 #include <set>
+#include <sstream>
 
 #include "env/text_file.h"
 
@@ -28,6 +30,49 @@ std::string read_mount_file(const char* path) {
   return text ? *std::move(text) : std::string{};
 }
 
+// Paths have no trailing slash, so the root directory is empty.
+struct MountEntry {
+  std::string parent_id;
+  std::string device;
+  std::string root;  // the directory of the file system that appears at `point`
+  std::string point;
+};
+
+// The kernel writes blanks and backslashes as a backslash and three octal digits.
+std::string decode_mount_path(std::string_view field) {
+  std::string path;
+  while (!field.empty()) {
+    const bool is_escape = field.front() == '\\' && field.size() >= 4;
+    path += is_escape
+                ? static_cast<char>((field[1] - '0') * 64 + (field[2] - '0') * 8 + field[3] - '0')
+                : field.front();
+    field.remove_prefix(is_escape ? 4 : 1);
+  }
+  return path == "/" ? "" : path;
+}
+
+// By their ids. A line starts with ID PARENT MAJOR:MINOR ROOT POINT.
+std::map<std::string, MountEntry> parse_mount_entries(std::string_view mountinfo) {
+  std::map<std::string, MountEntry> entries;
+  std::istringstream lines{std::string{mountinfo}};
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream in{line};
+    std::string id;
+    MountEntry entry;
+    if (!(in >> id >> entry.parent_id >> entry.device >> entry.root >> entry.point)) continue;
+    entry.root = decode_mount_path(entry.root);
+    entry.point = decode_mount_path(entry.point);
+    entries.emplace(std::move(id), std::move(entry));
+  }
+  return entries;
+}
+
+// Whether the mount shows the directory that it covers.
+bool is_bound_onto_itself(const MountEntry& mount, const MountEntry& parent) {
+  return mount.device == parent.device && is_beneath(mount.point, parent.point) &&
+         mount.root == parent.root + mount.point.substr(parent.point.size());
+}
+
 }  // namespace
 
 MountTable MountTable::parse(std::string_view fstab, std::string_view mounts) {
@@ -50,6 +95,22 @@ std::optional<std::string> MountTable::mount_point_of(std::string_view path) con
     if (point != "/" && is_beneath(path, point)) innermost = point;
   }
   return innermost;
+}
+
+std::optional<std::string> find_disk_mount_point(std::string_view path,
+                                                 std::string_view mountinfo) {
+  const std::map<std::string, MountEntry> entries = parse_mount_entries(mountinfo);
+  MountTable disks;
+  for (const auto& [id, mount] : entries) {
+    const auto parent = entries.find(mount.parent_id);
+    if (parent != entries.end() && is_bound_onto_itself(mount, parent->second)) continue;
+    if (!mount.point.empty()) disks.mounted.insert(mount.point);
+  }
+  return disks.mount_point_of(path);
+}
+
+std::optional<std::string> load_disk_mount_point(std::string_view path) {
+  return find_disk_mount_point(path, read_mount_file("/proc/self/mountinfo"));
 }
 
 bool is_beneath(std::string_view path, std::string_view directory) {

@@ -22,6 +22,12 @@ struct MountTable {
   std::set<std::string> mounted;   // empty if /proc is not available
 };
 
+// Like MountTable::mount_point_of(), but ignores a directory that is bound onto itself. systemd's
+// sandbox does that to the state directory, which is no mount point for any other process.
+// `mountinfo` has the format of proc_pid_mountinfo(5).
+std::optional<std::string> find_disk_mount_point(std::string_view path, std::string_view mountinfo);
+std::optional<std::string> load_disk_mount_point(std::string_view path);  // of this machine
+
 // Whether `path` is `directory` or is located beneath it. Compares the text only.
 bool is_beneath(std::string_view path, std::string_view directory);
 

@@ -32,5 +32,26 @@ TEST(MountPoints, what_lies_where_nothing_is_mounted_is_found) {
   EXPECT_EQ(MountTable::parse("", "").unmounted_point("/srv/drive1"), std::nullopt);
 }
 
+TEST(MountPoints, a_directory_that_is_bound_onto_itself_is_not_a_disk) {
+  constexpr std::string_view kMountinfo =
+      "20 1 8:1 / / rw - ext4 /dev/sda1 rw\n"
+      "21 20 8:1 /var/lib/state /var/lib/state rw - ext4 /dev/sda1 rw\n"
+      "22 21 8:1 /var/lib/state/inner /var/lib/state/inner rw - ext4 /dev/sda1 rw\n"
+      "23 20 8:17 / /mnt/my\\040disk rw - ext4 /dev/sdb1 rw\n"
+      "24 23 8:17 / /mnt/my\\040disk rw - ext4 /dev/sdb1 rw\n"
+      "25 24 8:17 /state /mnt/my\\040disk/state rw - ext4 /dev/sdb1 rw\n"
+      "26 20 8:1 /elsewhere /mnt/moved rw - ext4 /dev/sda1 rw\n"
+      "27 20 8:33 /data /data rw - ext4 /dev/sdc1 rw\n"
+      "short\n";
+  const auto find = [&](std::string_view path) { return find_disk_mount_point(path, kMountinfo); };
+  EXPECT_EQ(find("/var/lib/state"), std::nullopt);
+  EXPECT_EQ(find("/var/lib/state/inner/0"), std::nullopt);
+  EXPECT_EQ(find("/mnt/my disk"), "/mnt/my disk");
+  EXPECT_EQ(find("/mnt/my disk/state"), "/mnt/my disk");
+  EXPECT_EQ(find("/mnt/moved/0"), "/mnt/moved");
+  EXPECT_EQ(find("/data"), "/data");  // a container's volume
+  EXPECT_EQ(find_disk_mount_point("/data", ""), std::nullopt);
+}
+
 }  // namespace
 }  // namespace predastore::drives

@@ -193,7 +193,7 @@ Task<void> NodeSaver::save() {
     auto load = [id = target.id, directory = target.directory]() -> Result<StoredLocation> {
       PREDA_CHECK(check_still_at(id, directory));
       return StoredLocation{load_drive_map(directory),
-                            MountTable::load().mount_point_of(resolved_path(directory))};
+                            load_disk_mount_point(resolved_path(directory))};
     };
     auto location = co_await run_blocking(threads_of(target), std::move(load));
     if (location) locations.emplace(target.directory, *std::move(location));
