@@ -85,7 +85,8 @@ class FirstSteps(DeclaredServerTest):
         (self.base / "bad.toml").write_text("[node")
         self.assertIn("bad.toml:1:", result("config", "check", "bad.toml", code=3)["errors"][0])
         self.cli("cert", "init", "--dir", "ca")
-        self.cli("cert", "operator", "admin", "--dir", "ca")
+        issued = self.cli("cert", "operator", "admin", "--dir", "ca")
+        self.assertIn("admin.key (secret: give it only to admin)", issued.stdout)
         self.assertIn("admin", result("cert", "show", "admin.pem")["holder"])
 
     def test_commands_create_the_buckets_of_a_tenant(self) -> None:

@@ -14,8 +14,7 @@ constexpr Advice kNoQuorum{
     "Check the status on each voter's machine first, because a firewall that rejects UDP makes a "
     "running node look stopped. Correct the network, and the cause of any voter that cannot vote. "
     "Only if most of them have lost their metadata, run `systemctl stop predastore` on one "
-    "machine, "
-    "and run the command there. It shows the newest source and what would be lost.",
+    "machine, and run the command there. It shows the newest source and what would be lost.",
     "recover", true};
 constexpr Advice kNoReplica{
     "no_quorum",

@@ -98,7 +98,7 @@ Result<void> issue(const CertOptions& options) {
   PREDA_CHECK(procedures::create_pair_files(host_files(), options.out, pair));
   fmt::print(
       "node id      {:016x} (node.id of its configuration)\ncertificate  {}.pem\nkey          "
-      "{}.key (only its node may read it)\n",
+      "{}.key (secret: copy it only to its node)\n",
       id.value(), options.out, options.out);
   return {};
 }
@@ -108,7 +108,7 @@ Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(role, options.name));
   const std::string out = options.out.empty() ? options.name : options.out;
   PREDA_CHECK(procedures::create_pair_files(host_files(), out, pair));
-  fmt::print("certificate  {0}.pem\nkey          {0}.key (only {1} may read it)\n", out,
+  fmt::print("certificate  {0}.pem\nkey          {0}.key (secret: give it only to {1})\n", out,
              options.name);
   if (role == crypto::Role::operating)
     fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n",
