@@ -17,6 +17,7 @@ from common.report import say
 from common.stores import BUCKET, Store
 
 CLIENTS = 8
+STEADY_MIB_PER_S = 512
 WARM_PASSES_MAX = 12
 READS = ("first read", "second read", "third and fourth read", "third and fourth read")
 UNTIMED = "--duration=1h"
@@ -36,10 +37,10 @@ class Objects:
     def options(self) -> list[str]:
         return [f"--size={self.size_kib}KiB", f"--objects={self.count}", f"--prefix={self.prefix}"]
 
-    def read(self, store: Store, client: pathlib.Path) -> int:
+    def read(self, store: Store, client: pathlib.Path, *options: str) -> int:
         """Read each object once, and return the number of failures."""
         report = store.bench(client, "get", *self.options(), "--prepared", "--sequential", UNTIMED,
-                             f"--requests={self.count}")
+                             f"--requests={self.count}", *options)
         return int(sum(report["errors"].values()))
 
 
@@ -53,6 +54,7 @@ class Workload:
     is_cold: bool = False
     is_numbered: bool = False  # for compare_reads()
     background: Objects | None = None  # downloaded meanwhile
+    background_options: tuple[str, ...] = ()
 
 
 @dataclasses.dataclass
@@ -77,6 +79,9 @@ def catalogue(size_mib: int, count: int, seconds: int) -> dict[str, Workload]:
     ordered = f"--sequential {UNTIMED} --requests"
     uploads = f"--size={size_mib}MiB {UNTIMED} --requests"
     one, some, many = (f"--concurrency={clients} {timed}" for clients in (1, 16, 64))
+    # Without a fixed rate, a store with faster downloads would also have more load.
+    steady = (f"--requests-per-second={max(1, STEADY_MIB_PER_S // size_mib)}",)
+    beside, scheduled = "beside GETs at a fixed rate", f"--requests-per-second=100 {some}"
     return {
         "get": Workload(get, f"get {ordered}={2 * count}", large, 2 * stored),
         "ranges": Workload("GET in 8 MiB ranges",
@@ -112,6 +117,10 @@ def catalogue(size_mib: int, count: int, seconds: int) -> dict[str, Workload]:
                              background=large),
         "put-busy": Workload("PUT 4 KiB during large GETs", f"put --size=4KiB {one}", unit="ms",
                              background=large),
+        "get-steady": Workload(f"GET 4 KiB {beside}", f"get {scheduled}", small, unit="ms",
+                               background=large, background_options=steady),
+        "put-steady": Workload(f"PUT 4 KiB {beside}", f"put --size=4KiB {scheduled}", unit="ms",
+                               background=large, background_options=steady),
         "s5cmd-get": Workload(f"s5cmd, download of {size_mib} MiB", "s5cmd get", large, stored),
         "s5cmd-put": Workload(f"s5cmd, upload of {size_mib} MiB", "s5cmd put", None, written),
     }
@@ -195,7 +204,7 @@ def measure(store: Store, client: pathlib.Path, workload: Workload) -> Sample:
     if workload.is_cold:
         store.evict_cache()
     before = counters()
-    with store.counting_events() as events, downloading(store, client, workload.background):
+    with store.counting_events() as events, downloading(store, client, workload):
         is_tool = workload.command.startswith(("curl", "s5cmd"))
         sample = run_tool(store, workload) if is_tool else run_bench(store, client, workload)
     cpu, home, disk_mib = (new - old for new, old in zip(counters(), before, strict=True))
@@ -210,12 +219,12 @@ def measure(store: Store, client: pathlib.Path, workload: Workload) -> Sample:
 
 
 @contextlib.contextmanager
-def downloading(store: Store, client: pathlib.Path, objects: Objects | None) -> Iterator[None]:
-    ended = threading.Event()
+def downloading(store: Store, client: pathlib.Path, workload: Workload) -> Iterator[None]:
+    objects, ended = workload.background, threading.Event()
 
     def download() -> None:
         while objects and not ended.is_set():
-            if objects.read(store, client):
+            if objects.read(store, client, *workload.background_options):
                 raise RuntimeError(f"a background download from {store.name} failed")
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
