@@ -129,12 +129,26 @@ class ThreeMachines(SetupTest):
         self.assertEqual(len(commands.splitlines()), 5, "the README promises five commands")
         first.run(init)
         first.run(tokens)
+        self.reset_after_mistakes(first, others[0], tokens)
         for number, (machine, join) in enumerate(zip(others, joins, strict=True), 2):
             shutil.copy(first.directory / f"n{number}.token", machine.directory)
             machine.run(join)
         first.wait(check)
         owners = first.run("stat -c %U /etc/predastore/node.key /etc/predastore/ca.key")
         self.assertEqual(owners, "predastore\nroot\n")
+
+    def reset_after_mistakes(self, first: Server, second: Server, tokens: manual.Step) -> None:
+        """The second machine creates a cluster, and then joins with the token of the third."""
+        remove, erase = manual.steps("guides/nodes.md", "Reset a machine")
+        shutil.copy(first.directory / "n3.token", second.directory)
+        join = "predastore node join --token n3.token --yes"
+        second.run(f"predastore cluster init --host {second.address}")
+        self.assertIn("already contains a node", second.run(join, codes=(1,)))
+        second.run(erase)
+        second.run(join)
+        first.run(remove)
+        second.run(erase)
+        first.run(tokens)
 
     def enable_https(self, machines: list[Server]) -> None:
         first, *others = machines
@@ -144,6 +158,7 @@ class ThreeMachines(SetupTest):
             for name in ("s3.pem", "s3.key"):
                 shutil.copy(first.directory / name, machine.directory)
         for machine in machines:
+            machine.run(activate[0])  # The page lets its reader repeat this step.
             output = "".join(machine.run(step) for step in activate)
             self.assertIn(": localhost, 127.0.0.1, 10.0.0.1, 10.0.0.2, 10.0.0.3\n", output)
         first.run(check)
