@@ -73,6 +73,7 @@ class HomeServer(SetupTest):
         laptop.env["BASH_ENV"] = str(laptop.directory / ".restic-env")  # As in the same shell.
         laptop.run(backup)
         laptop.run(restore)
+        self.undo_a_deletion(server, laptop)
         self.set_up_alerts(HOME_SERVER, "Get alerts", server, server)
 
         server.run("systemctl stop predastore-heartbeat.timer predastore")
@@ -83,6 +84,15 @@ class HomeServer(SetupTest):
         server.machine.wait_for_status(state="healthy", drive_failures_left=1)
         laptop.run("rm -r restored .cache")
         laptop.run(restore)
+
+    def undo_a_deletion(self, server: Server, laptop: manual.Reader) -> None:
+        restore, unlock = manual.steps(HOME_SERVER, "When backups were deleted")
+        laptop.run(f"aws --endpoint-url {server.endpoint()} s3 rm --recursive s3://backups")
+        # Later releases of restic have their own exit codes for these two errors.
+        self.assertIn("Is there a repository", laptop.run("restic check 2>&1", codes=(1, 10)))
+        server.run(restore)
+        self.assertIn("already locked", laptop.run("restic check 2>&1", codes=(1, 11)))
+        laptop.run(unlock)
 
 
 def adopt_command(secret_file: str) -> str:
