@@ -20,6 +20,17 @@ class OneMachine(PooledMachineTest):
             for options in ([], ["--output", "json"]):
                 self.assertNotIn("pool", self.cli(*command.split(), *options).stdout.lower())
 
+    def test_a_disk_does_not_join_the_system_disk_by_default(self):
+        self.start("--pool", "hdd=hdd{1...3}")
+        expect_error(self, "--pool hdd, or with --pool default", "drive add hdd4")
+        expect_error(self, "predastore drive add", "drive replace hdd4")
+        self.cli("drive", "add", "hdd4", "--pool", "default")
+        wait_for_pools(self, default=2, hdd=3)
+        self.cli("pool", "set", "hdd", "--for-new-buckets")
+        self.cli("drive", "rm", "hdd4")
+        self.cli("drive", "add", "hdd5", "--pool", "hdd")
+        wait_for_pools(self, default=1, hdd=4)
+
     def test_a_machine_whose_drives_all_have_labels(self):
         self.start("ssd2", "ssd3", "--pool", "ssd", "--pool", "hdd=hdd{1...3}")
         self.expect_log("with 6 drives (2+1)")

@@ -1,10 +1,12 @@
 #include "drives/drive_edit.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -69,6 +71,32 @@ Result<void> check_replacement(const node::Config& config, const std::string& pa
   return ::access(data.c_str(), R_OK | W_OK) == 0 ? Result<void>{} : check_usable(config, data);
 }
 
+std::string pool_name_of(const node::DriveEntry& drive, const admin::api::DriveList& running) {
+  const admin::api::Drive* const in_use = admin::drive_at(running, drive.place);
+  return in_use != nullptr ? in_use->pool.value_or(Pool{}.name())
+                           : drive.pool.value_or(Pool{}).name();
+}
+
+// If all data disks belong to named pools, a disk without a pool would join the system disk. That
+// pool would then take the new buckets.
+Result<void> check_default_pool_is_meant(const node::Config& config,
+                                         const admin::api::DriveList& running) {
+  const std::string data = absolute_path(config.data_dir) + "/";
+  std::set<std::string> named;
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    const std::string pool = pool_name_of(drive, running);
+    if (pool != Pool{}.name())
+      named.insert(pool);
+    else if (!absolute_path(drive.directory).starts_with(data))
+      return {};
+  }
+  if (named.empty()) return {};
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("the data disks of this node are in a pool. Name the new drive's "
+                                "pool with --pool {}, or with --pool default",
+                                fmt::join(named, ", --pool ")));
+}
+
 Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& call,
                                 const admin::api::DriveList& running) {
   std::optional<Pool> pool;
@@ -77,8 +105,7 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
   }
   if (const auto drive = file.find_drive(call.path)) {
     const admin::api::Drive* const in_use = admin::drive_at(running, drive->place);
-    const std::string current = in_use != nullptr ? in_use->pool.value_or(Pool{}.name())
-                                                  : drive->pool.value_or(Pool{}).name();
+    const std::string current = pool_name_of(*drive, running);
     if (pool && pool->name() != current)
       return make_error(ErrorCode::Conflict,
                         fmt::format("{0} is in pool {1}. To change its pool, empty it with "
@@ -96,9 +123,11 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
   PREDA_CHECK(check_drive_capacity(call.capacity_bytes));
   PREDA_CHECK(check_usable(file.config, path));
   // A replacement of this drive takes its pool from the file if the data directory is lost too.
-  if (const auto earlier = load_drive_identity(path);
-      !pool && earlier && !earlier->pool.is_default())
-    pool = earlier->pool;
+  const auto earlier = load_drive_identity(path);
+  if (!pool && earlier && !earlier->pool.is_default()) pool = earlier->pool;
+  if (!pool && !earlier) {
+    PREDA_CHECK(check_default_pool_is_meant(file.config, running));
+  }
   return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes, pool),
                  {path, path});
 }
@@ -163,7 +192,13 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
     return make_error(ErrorCode::InvalidArgument,
                       "the drive path is empty or contains a control character");
   if (call.verb == DriveVerb::add) return plan_addition(file, call, running);
-  PREDA_TRY(const node::DriveEntry drive, file.find_drive(call.path));
+  Result<node::DriveEntry> found = file.find_drive(call.path);
+  if (!found && call.verb == DriveVerb::replace)
+    return make_error(
+        ErrorCode::NotFound,
+        found.error().detail +
+            ". If the drive was removed, add the new disk with `predastore drive add`");
+  PREDA_TRY(const node::DriveEntry drive, std::move(found));
   if (call.verb == DriveVerb::remove)
     return plan_removal(file, drive, admin::drive_at(running, drive.place));
   if (call.verb == DriveVerb::replace) {

@@ -294,15 +294,19 @@ Task<Result<void>> DriveManager::check_pool(Pool pool, std::size_t staying, Inst
                co_await parts_.meta.list_stored_buckets(deadline));
   PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(*record));
   std::set<RsConfig> schemes = schemes_in(pool, topology, buckets);
+  const bool is_only_for_new_buckets = schemes.empty() && topology.has_pools();
   if (pool == topology.pools.of_new_buckets) schemes.insert(parts_.bucket_rs());
   for (const RsConfig scheme : schemes) {
     const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
     if (staying >= needed) continue;
     co_return make_error(
         ErrorCode::Conflict,
-        fmt::format("chunks of {}{} need {} drives here, and {} would be left. Add a drive first",
-                    to_text(scheme), topology.has_pools() ? " in pool " + pool.name() : "", needed,
-                    staying));
+        fmt::format(
+            "chunks of {}{} need {} drives here, and {} would be left. Add a drive first{}",
+            to_text(scheme), topology.has_pools() ? " in pool " + pool.name() : "", needed, staying,
+            is_only_for_new_buckets
+                ? ", or select another pool with `predastore pool set POOL --for-new-buckets`"
+                : ""));
   }
   co_return Result<void>{};
 }

@@ -49,7 +49,8 @@ constexpr auto kLossAdvice = std::to_array<StepAdvice>({
 
 constexpr Advice kRepairAdvice{
     "repair_pending",
-    "Repair needs a running node with free space for each shard. Check that it makes progress.",
+    "Repair needs a running node with free space for each shard. If you removed a drive and too "
+    "few remain for the scheme, add one. Check that it makes progress.",
     "heal status"};
 constexpr Advice kPausedRepairAdvice{"repair_pending", "Repair is paused. Resume it.",
                                      "heal resume"};

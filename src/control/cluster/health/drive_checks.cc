@@ -27,8 +27,9 @@ struct FailureAdvice {
 constexpr FailureAdvice kReplaceDrive{
     "Check that the disk is mounted and has free space. After a cable or controller fault, restart "
     "the node. If the disk is broken, mount an empty disk at the same path, run `chown predastore: "
-    "{1}` there, and replace the drive. If you have no spare disk and the shards fit on the other "
-    "drives, run `predastore drive rm {1} --node {0}`.",
+    "{1}` there, and replace the drive. If you have no spare disk, wait for one. Only if the other "
+    "drives are enough for the scheme and have space for the shards, you can instead run "
+    "`predastore drive rm {1} --node {0}`.",
     "drive replace {1} --node {0}"};
 // The next commands are right only in one case or on one machine, so they stand in the text.
 constexpr FailureAdvice kKeepDrive{

@@ -318,7 +318,7 @@ std::string rebuild_line(const api::Status& all) {
   if (!all.drive_rebuild_seconds) return {};
   const char* fit = "";
   if (const auto fits = all.drive_rebuild_fits)
-    fit = *fits ? "; fits on the other drives" : "; does not fit until the drive is replaced";
+    fit = *fits ? "; would fit on the other drives" : "; would need a replacement drive";
   return fmt::format("rebuild  about {} for a failed drive, under client load{}\n",
                      duration_text(static_cast<double>(*all.drive_rebuild_seconds)), fit);
 }
