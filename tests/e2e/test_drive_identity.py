@@ -171,6 +171,35 @@ class Disks(test_server_directory.DirectoryTest):
         self.assertTrue((plain / "drive.id").exists())
         self.wait_redundant()
 
+    @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
+    def test_a_mount_of_the_service_sandbox_does_not_replace_a_disk_of_fstab(self):
+        def bind(source, point):
+            subprocess.run(["mount", "--make-private", "--bind", source, point], check=True)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", "--quiet", point], check=False)
+        _, bound, mounted = self.directories
+        disk, fstab = self.base / "disk", self.base / "fstab"
+        for directory in bound, mounted, disk:
+            directory.mkdir()
+        fstab.write_text(f"{bound} {bound}/ none bind\nLABEL=disk {mounted} ext4 nofail 0 2\n")
+        for pair in (fstab, "/etc/fstab"), (bound, bound), (disk, mounted), (mounted, mounted):
+            bind(*pair)
+        self.create()
+        self.assertEqual(self.states(), ["ok"] * 3)
+        self.end(self.process)
+
+        for _ in range(2):
+            subprocess.run(["umount", mounted], check=True)
+        bind(mounted, mounted)
+        self.start("with only the mount of the sandbox")
+        self.assertEqual(self.states(), ["ok", "ok", "failed"])
+        self.end(self.process)
+        self.assertEqual(list(mounted.iterdir()), [])
+
+        fstab.write_text("")
+        self.start("with a mount point that only drives.map lists")
+        self.assertTrue((mounted / "drive.id").exists())
+        self.wait_redundant()
+
 
 if __name__ == "__main__":
     if not os.environ.get(PRIVATE_MOUNTS):

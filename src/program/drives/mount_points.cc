@@ -2,6 +2,8 @@
 
 #include <mntent.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <map>
 #include <set>
@@ -12,15 +14,25 @@
 namespace predastore::drives {
 namespace {
 
+// Whether the entry may mount a directory of a file system, instead of its root.
+bool selects_directory(const mntent& entry) {
+  constexpr std::array kOptions = {"bind", "rbind", "subvol", "subvolid", "X-mount.subdir"};
+  const auto is_set = [&entry](const char* name) { return ::hasmntopt(&entry, name) != nullptr; };
+  return std::ranges::any_of(kOptions, is_set) || std::string_view{entry.mnt_fsname}.contains(":/");
+}
+
 // `text` has the format of fstab(5).
-std::set<std::string> mount_points_in(std::string text) {
+std::set<std::string> mount_points_in(std::string text, bool (*filter)(const mntent&) = nullptr) {
   std::set<std::string> found;
   FILE* const stream = ::fmemopen(text.data(), text.size(), "r");
   if (stream == nullptr) return found;
   std::string line(text.size() + 2, '\0');
   mntent entry{};
-  while (::getmntent_r(stream, &entry, line.data(), static_cast<int>(line.size())) != nullptr)
-    found.insert(entry.mnt_dir);
+  while (::getmntent_r(stream, &entry, line.data(), static_cast<int>(line.size())) != nullptr) {
+    std::string point = entry.mnt_dir;
+    while (point.size() > 1 && point.back() == '/') point.pop_back();
+    if (filter == nullptr || filter(entry)) found.insert(std::move(point));
+  }
   (void)std::fclose(stream);
   return found;
 }
@@ -73,20 +85,41 @@ bool is_bound_onto_itself(const MountEntry& mount, const MountEntry& parent) {
          mount.root == parent.root + mount.point.substr(parent.point.size());
 }
 
+MountTable disks_in(std::string_view mountinfo) {
+  const std::map<std::string, MountEntry> entries = parse_mount_entries(mountinfo);
+  MountTable disks;
+  for (const auto& [id, mount] : entries) {
+    const auto parent = entries.find(mount.parent_id);
+    if (parent != entries.end() && is_bound_onto_itself(mount, parent->second)) continue;
+    if (!mount.point.empty()) disks.mounted.insert(mount.point);
+  }
+  return disks;
+}
+
 }  // namespace
 
 MountTable MountTable::parse(std::string_view fstab, std::string_view mounts) {
   MountTable table;
   table.mounted = mount_points_in(std::string{mounts});
-  for (std::string point : mount_points_in(std::string{fstab})) {
-    while (point.size() > 1 && point.back() == '/') point.pop_back();
+  for (const std::string& point : mount_points_in(std::string{fstab})) {
     if (point.size() > 1 && point.front() == '/') table.expected.insert(point);
   }
   return table;
 }
 
 MountTable MountTable::load() {
-  return parse(read_mount_file("/etc/fstab"), read_mount_file("/proc/self/mounts"));
+  const std::string fstab = read_mount_file("/etc/fstab");
+  MountTable table = parse(fstab, read_mount_file("/proc/self/mounts"));
+  const std::string mountinfo = read_mount_file("/proc/self/mountinfo");
+  if (mountinfo.empty()) return table;
+  // The sandbox's bind mount does not replace the disk that /etc/fstab lists. An entry that selects
+  // a directory can look the same when it is mounted, so any mount counts for it.
+  const std::set<std::string> directories = mount_points_in(fstab, selects_directory);
+  const MountTable disks = disks_in(mountinfo);
+  for (const std::string& point : table.expected) {
+    if (!directories.contains(point) && !disks.mounted.contains(point)) table.mounted.erase(point);
+  }
+  return table;
 }
 
 std::optional<std::string> MountTable::mount_point_of(std::string_view path) const {
@@ -99,14 +132,7 @@ std::optional<std::string> MountTable::mount_point_of(std::string_view path) con
 
 std::optional<std::string> find_disk_mount_point(std::string_view path,
                                                  std::string_view mountinfo) {
-  const std::map<std::string, MountEntry> entries = parse_mount_entries(mountinfo);
-  MountTable disks;
-  for (const auto& [id, mount] : entries) {
-    const auto parent = entries.find(mount.parent_id);
-    if (parent != entries.end() && is_bound_onto_itself(mount, parent->second)) continue;
-    if (!mount.point.empty()) disks.mounted.insert(mount.point);
-  }
-  return disks.mount_point_of(path);
+  return disks_in(mountinfo).mount_point_of(path);
 }
 
 std::optional<std::string> load_disk_mount_point(std::string_view path) {
