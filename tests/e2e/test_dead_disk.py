@@ -5,6 +5,7 @@ be unmounted, and the advice of `status` leads back to HEALTHY. Needs root and l
 import functools
 import os
 import shlex
+import shutil
 import subprocess
 import unittest
 
@@ -102,6 +103,19 @@ class ThreeMachines(DiskTest):
 
         self.exchange(damaged, damaged.points[0])
         damaged.start()
+        self.expect_clean_health()
+
+    def test_the_default_drive_is_erased(self):
+        site = self.site
+        builders.joined_nodes(site)
+        site.wait_until(any_drive_may_fail)
+        damaged = site.machines[2]
+        shutil.rmtree(damaged.points[0] / "drives/0")
+        status = site.wait_until(lambda status: "drive_failed" in codes(status))
+        advice = next(each for each in status["problems"] if each["code"] == "drive_failed")
+        self.assertIn("is in the data directory", advice["next_step"])
+        self.assertNotIn("drives/0", advice["next_step"])
+        site.administer(site.machines[0], *shlex.split(advice["command"])[1:])
         self.expect_clean_health()
 
 

@@ -30,6 +30,14 @@ constexpr FailureAdvice kReplaceDrive{
     "{1}` there, and replace the drive. If you have no spare disk and the shards fit on the other "
     "drives, run `predastore drive rm {1} --node {0}`.",
     "drive replace {1} --node {0}"};
+// For the default drive, if its node has not reported that it shares the data directory's disk.
+constexpr FailureAdvice kReplaceDefaultDrive{
+    "This drive is in the data directory. Check that its disk is mounted and has free space. After "
+    "a cable or controller fault, restart the node. If the disk is broken, run `systemctl stop "
+    "predastore` on the machine of {0}, mount an empty disk at the same path, and run `systemctl "
+    "start predastore`. If no other voter or drive has the metadata, first run `predastore meta "
+    "backup FILE`. If only the drive's directory was lost, replace the drive.",
+    "drive replace {1} --node {0}"};
 // The next commands are right only in one case or on one machine, so they stand in the text.
 constexpr FailureAdvice kKeepDrive{
     "Keep the affected objects. If the failed drives can be mounted or reconnected, do that and "
@@ -89,7 +97,8 @@ std::string drive_label(const NodeReport& node, const shard::DriveInfo& drive) {
 // The advice must not discard a disk that may have the only copy of some data.
 const Advice& advice_on_failure(const ClusterReport& report, const shard::DriveInfo& drive,
                                 bool is_readable) {
-  const FailureAdvice* advice = drive.has_data_directory ? &kReplaceDataDisk : &kReplaceDrive;
+  const FailureAdvice* advice = drive.place == "drives/0" ? &kReplaceDefaultDrive : &kReplaceDrive;
+  if (drive.has_data_directory) advice = &kReplaceDataDisk;
   if (!is_readable) advice = drive.has_data_directory ? &kKeepDataDisk : &kKeepDrive;
   if (!report.state) advice = &kRestartWithDrive;
   return shard::is_accounted_for(drive) ? advice->lost : advice->failed;

@@ -61,6 +61,9 @@ constexpr Advice kNodeOutdated{"node_outdated",
 constexpr Advice kNodeRemoved{"node_removed",
                               "Wait for the rebalance before you stop another node.", "job ls"};
 constexpr Advice kClockWrong{"clock_wrong", "Synchronize the clocks of all nodes with NTP."};
+constexpr Advice kNoClockMajority{
+    "clock_wrong",
+    "If nodes are down, start them first. Otherwise synchronize the clocks of all nodes with NTP."};
 constexpr Advice kClockJumped{
     "clock_jumped",
     "Check the clock first, and correct it if it is wrong. If it is right, wait, or run "
@@ -127,7 +130,7 @@ void warn_of_clock_jump(const ClusterReport& report, Health& health) {
 void check_clocks(const ClusterReport& report, Health& health) {
   warn_of_clock_jump(report, health);
   if (report.lacks_time_agreement)
-    health.add_warning(kClockWrong,
+    health.add_warning(kNoClockMajority,
                        "no majority of clocks agrees on the time: locks and objects may expire "
                        "late. Synchronize the clocks, and start the nodes that are down");
   for (const NodeReport& node : report.nodes) {

@@ -50,7 +50,11 @@ Task<Result<void>> CertificateFiles::run_once() {
     if (!is_known)
       telemetry::log_warn("failed to read the " + kind_ + " certificate; kept the previous one",
                           {{"error", pair.error().to_string()}});
-    co_return pair.error();
+    co_return make_error(
+        pair.error().code,
+        pair.error().detail +
+            ". The node still uses the previous certificate, but its next start "
+            "may fail. Make the certificate and its key readable for the server's user");
   }
   if (pair->cert_pem == seen_.cert_pem && pair->key_pem == seen_.key_pem) co_return taken_;
   seen_ = *std::move(pair);
