@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import tomllib
 
@@ -65,6 +66,13 @@ class Run(TemporaryServerTest):
         self.assertIn("signal 9", self.run_command("--", "sh", "-c", script, code=1).stderr)
         self.assertIn("cannot join", self.run_command(code=2, PREDASTORE_PEERS="localhost").stderr)
         self.assertIn("bucket name", self.run_command("--bucket=A", code=2).stderr)
+        self.assert_nothing_remains()
+
+    def test_a_busy_port_is_reported_in_one_line(self):
+        with socket.create_server(("127.0.0.1", 0)) as busy:
+            address = f"127.0.0.1:{busy.getsockname()[1]}"
+            done = self.run_command("--listen", address, "--", "true", code=1)
+        self.assertRegex(done.stderr, r"\A[^{\n]*Address already in use\n\Z")
         self.assert_nothing_remains()
 
     def test_other_services_keep_their_endpoints(self):

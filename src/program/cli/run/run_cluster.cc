@@ -151,6 +151,16 @@ int RunCluster::serve_node(std::uint32_t number) const {
 void RunCluster::note_exit(std::uint32_t number, int status) {
   if (!failure_.empty() || host_files().exists(layout_.node_directory(number) + kStoppedMarker))
     return;
+  // A node that exits by itself prints the reason as plain text, after its JSON log.
+  constexpr std::string_view kReasonPrefix = "  predastore: ";
+  const std::string last_line = log_tail(layout_, number, 1);
+  if (WIFEXITED(status) && last_line.starts_with(kReasonPrefix)) {
+    std::string reason = last_line.substr(kReasonPrefix.size());
+    reason.pop_back();  // the line break
+    failure_ =
+        fmt::format("server node {} exited with code {}: {}", number, WEXITSTATUS(status), reason);
+    return;
+  }
   failure_ = fmt::format("server node {} {} {}. The end of its log:\n{}", number,
                          WIFSIGNALED(status) ? "was killed by signal" : "exited with code",
                          WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status),
