@@ -153,7 +153,7 @@ class Tokens(CommandTest):
         self.assertIn("ring assign 'n3;id'", text)
         self.assertIn("ring assign 'n3;id'", self.output("node activate 'n3;id'"))
 
-    def test_a_terminal_is_asked_before_it_uses_the_token_of_another_machine(self):
+    def test_the_token_of_another_machine_needs_a_confirmation(self):
         subprocess.run("ip address add 10.9.0.1/32 dev lo".split(), check=True)
         self.start("--host", "10.9.0.1", "--listen", f":{self.port}")
         keyboard, terminal = (self.enterContext(open(end, "wb", 0)) for end in os.openpty())
@@ -168,9 +168,14 @@ class Tokens(CommandTest):
         self.assertFalse((self.base / "wrong").exists())
         self.assertEqual(join("n2", "--yes"), 0)
         self.output("node token n3 --host 10.9.0.3 --out token")
-        self.assertIn("for another machine", self.output("node join --token token --dir n3"))
+        script = "node join --token token --dir n3"
+        self.assertRegex(self.output(script, 1), "(?s)for another machine.*Reset a machine.*--yes")
+        self.assertFalse((self.base / "n3").exists())
+        self.assertIn("has joined", self.output(f"{script} --yes"))
         self.output("node token n4 --host 10.9.0.4 --out token")
-        self.assertIn("first three running nodes", self.output("node join --token token --dir n4"))
+        self.assertIn("Reset a machine", self.output(script, 1))
+        joined = self.output("node join --token token --dir n4 --yes")
+        self.assertIn("first three running nodes", joined)
 
     def test_the_ca_key_alone_is_enough_to_add_a_node(self):
         self.output(f"cluster init --host 127.0.0.1 --s3-port {self.port} --dir data")
@@ -184,8 +189,11 @@ class Tokens(CommandTest):
         token = "node token n2 --host 127.0.0.2 --ca ca"
         advice = "cert operator NAME --ca DIR"
         self.wait_for("the advice", lambda: advice in self.run_admin(*token.split()).stderr)
+        self.assertIn("machine that has the key", self.output("cert operator ann --ca data", 4))
         self.output("cert operator ann --ca ca")
         self.assertIn("is registered", self.output(token, PREDASTORE_OPERATOR="ann.pem"))
+        add = "node add n3 --host 127.0.0.3 --ca ca --out n3"
+        self.assertIn("root_key.toml", self.output(add, PREDASTORE_OPERATOR="ann.pem"))
 
 
 if __name__ == "__main__":

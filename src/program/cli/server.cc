@@ -360,15 +360,17 @@ int serve(const std::string& config_file, const node::StartupOptions& startup,
                 fmt::format("{} does not exist, because the setup of this node has not finished. "
                             "Repeat `predastore cluster init` or `predastore server DIR`",
                             config_file));
-  if (::access(config_file.c_str(), F_OK) != 0 && errno == ENOENT)
+  if (::access(config_file.c_str(), F_OK) != 0 && errno == ENOENT) {
+    const bool is_packaged = config_file == procedures::kInstalledConfig;
     return fail(kExitNotFound,
                 fmt::format("cannot read {}: No such file or directory. If a node has lost "
                             "this file, mount its data disks and run `predastore node adopt "
-                            "DRIVE...{}` with their directories",
-                            config_file,
-                            config_file == procedures::kInstalledConfig
-                                ? ""
-                                : " --config " + shell_word(config_file)));
+                            "DRIVE...{}` with their directories{}",
+                            config_file, is_packaged ? "" : " --config " + shell_word(config_file),
+                            is_packaged ? ". If this machine is new, run `predastore cluster init "
+                                          "--host ADDRESS`, or `predastore node join --token FILE`"
+                                        : ""));
+  }
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {

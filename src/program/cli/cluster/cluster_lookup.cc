@@ -77,7 +77,8 @@ Result<ClusterLocation> locate_running(bool is_installation_unreadable) {
     const char* const adoption =
         std::filesystem::exists(procedures::kInstalledDirectory, error)
             ? ". If this machine was reinstalled, mount its data disks and run `predastore node "
-              "adopt DRIVE...` with their directories"
+              "adopt DRIVE...` with their directories. If it is new, run `predastore cluster init "
+              "--host ADDRESS`, or `predastore node join --token FILE`"
             : "";
     return make_error(ErrorCode::NotFound,
                       fmt::format("found no cluster configuration in ./{} or {}, and no running "

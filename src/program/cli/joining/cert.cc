@@ -9,6 +9,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/joining/ca_rotation.h"
+#include "cli/joining/node_add.h"
 #include "cli/json_output.h"
 #include "cli/recovery/adopt_command.h"
 #include "cli/table.h"
@@ -64,6 +65,12 @@ int exit_code_of(const Error& error) {
   return error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
 }
 
+// A directory without ca.pem is probably the wrong one, so the error must not advise a restore.
+Result<crypto::CertificateAuthority> load_cert_authority(const std::string& directory) {
+  if (host_files().exists(directory + "/ca.pem")) return load_issuing_authority(directory);
+  return procedures::load_authority(directory);
+}
+
 Result<void> init(const CertOptions& options) {
   PREDA_TRY(const ClusterId id, cluster_id_of(options.cluster_id));
   PREDA_TRY(const auto authority,
@@ -92,7 +99,7 @@ Result<void> init(const CertOptions& options) {
 }
 
 Result<void> issue(const CertOptions& options) {
-  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
+  PREDA_TRY(const auto authority, load_cert_authority(options.directory));
   PREDA_TRY(const NodeId id, node_id_of(options.node_id));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(id, options.hosts));
   PREDA_CHECK(procedures::create_pair_files(host_files(), options.out, pair));
@@ -104,7 +111,7 @@ Result<void> issue(const CertOptions& options) {
 }
 
 Result<void> issue_for(crypto::Role role, const CertOptions& options) {
-  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
+  PREDA_TRY(const auto authority, load_cert_authority(options.directory));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(role, options.name));
   const std::string out = options.out.empty() ? options.name : options.out;
   PREDA_CHECK(procedures::create_pair_files(host_files(), out, pair));
@@ -139,7 +146,7 @@ Result<void> show(const CertOptions& options) {
 }
 
 Result<void> renew(const CertOptions& options) {
-  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
+  PREDA_TRY(const auto authority, load_cert_authority(options.directory));
   for (const std::string& file : options.files) {
     PREDA_TRY(const std::string pem, node::load_text(file));
     const auto renewed = authority.renew(pem, options.lifetime_days);

@@ -202,6 +202,11 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
       "{}      predastore ring assign {} && predastore ring show\n",
       options.name, files.node.id.value(), options.out,
       replacement_advice(down_ring_nodes(answer.body), options.name), shell_word(options.name));
+  if (files.root_key)
+    fmt::print(stderr,
+               "note: {} contains the node's private key, and the cluster's first S3 access key "
+               "in root_key.toml. Keep the directory secret\n",
+               options.out);
   return kExitOk;
 }
 

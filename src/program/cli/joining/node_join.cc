@@ -196,17 +196,17 @@ bool holds_earlier_token(const std::string& file, const procedures::JoinToken& t
 
 // ---- on the new machine
 
-// The address may be assigned later, so a script continues.
+// The address may be assigned later, so the caller can confirm the join.
 Result<void> confirm_token_address(const node::NodeEntry& entry, bool is_confirmed) {
   Result<void> checked = node::check_advertised_address(entry.cluster_address);
   if (checked || checked.error().code != ErrorCode::Unavailable) return checked;
   fmt::print(stderr,
              "warning: cannot listen on {} yet: {}. The token of node {} may be for another "
              "machine. A join uses up the token, and the node will wait for the address. To undo a "
-             "join, run `predastore node rm {} --dead` on the cluster\n",
-             entry.cluster_address, checked.error().detail, entry.name, shell_word(entry.name));
+             "join, see \"Reset a machine\" in the manual\n",
+             entry.cluster_address, checked.error().detail, entry.name);
   std::clearerr(stdin);  // the token may have been pasted
-  if (is_confirmed || offer_to_cancel()) return {};
+  if (is_confirmed || (is_interactive() && offer_to_cancel())) return {};
   return make_error(ErrorCode::Conflict,
                     "the join was cancelled. Use this machine's token, or confirm with --yes");
 }

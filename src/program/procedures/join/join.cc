@@ -136,7 +136,8 @@ Result<void> join_locked(ConfigFiles& disk, JoinSite& site, JoinPlan plan) {
   } else {
     return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format("{} already contains a node. Start that node, or choose another directory",
+        fmt::format("{} already contains a node. Start that node, or choose another directory. "
+                    "If the node was created by mistake, see \"Reset a machine\" in the manual",
                     plan.directory));
   }
   if (!plan.token.seal_key.empty()) site.confirm(config_file, plan.machine);
