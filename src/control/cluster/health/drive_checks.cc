@@ -33,11 +33,11 @@ constexpr FailureAdvice kReplaceDrive{
     "drive replace {1} --node {0}"};
 // For the default drive, if its node has not reported that it shares the data directory's disk.
 constexpr FailureAdvice kReplaceDefaultDrive{
-    "This drive is in the data directory. Check that its disk is mounted and has free space. After "
-    "a cable or controller fault, restart the node. If the disk is broken, run `systemctl stop "
-    "predastore` on the machine of {0}, mount an empty disk at the same path, and run `systemctl "
-    "start predastore`. If no other voter or drive has the metadata, first run `predastore meta "
-    "backup FILE`. If only the drive's directory was lost, replace the drive.",
+    "This drive is in the data directory. Check that its disk is mounted and has free space. If no "
+    "other voter or drive has the metadata, first run `predastore meta backup FILE`. After a cable "
+    "or controller fault, restart the node. If the disk is broken, run `systemctl stop predastore` "
+    "on the machine of {0}, mount an empty disk at the same path, and run `systemctl start "
+    "predastore`. If only the drive's directory was lost, replace the drive.",
     "drive replace {1} --node {0}"};
 // The next commands are right only in one case or on one machine, so they stand in the text.
 constexpr FailureAdvice kKeepDrive{
@@ -46,21 +46,21 @@ constexpr FailureAdvice kKeepDrive{
     "run `chown predastore: {1}` and `predastore drive replace {1} --node {0}` there. The status "
     "then reports what is lost."};
 constexpr FailureAdvice kReplaceDataDisk{
-    "This disk also holds the data directory, so it cannot be unmounted while the node runs. After "
-    "a cable or controller fault, restart node {0}. If the disk is broken, run `systemctl stop "
-    "predastore` on the machine of {0}, mount an empty disk at the same path, and run `systemctl "
-    "start predastore`. If no other voter or drive has the metadata, first run `predastore meta "
-    "backup FILE`."};
+    "This disk also holds the data directory, so it cannot be unmounted while the node runs. If no "
+    "other voter or drive has the metadata, first run `predastore meta backup FILE`. After a cable "
+    "or controller fault, restart node {0}. If the disk is broken, run `systemctl stop predastore` "
+    "on the machine of {0}, mount an empty disk at the same path, and run `systemctl start "
+    "predastore`."};
 constexpr FailureAdvice kRestartWithDrive{
     "Mount or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run "
     "`systemctl stop predastore` on the machine of {0}, mount an empty disk at the same path, and "
     "run `systemctl start predastore`."};
 // While the node still serves its metadata, a backup can save it.
 constexpr FailureAdvice kKeepDataDisk{
-    "Mount or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run "
-    "`systemctl stop predastore` on the machine of {0}, mount an empty disk at the same path, and "
-    "run `systemctl start predastore`. If no other voter or drive has the metadata, first run "
-    "`predastore meta backup FILE`."};
+    "If no other voter or drive has the metadata, first run `predastore meta backup FILE`. Mount "
+    "or reconnect the disk, and restart node {0}. Only if the disk is destroyed, run `systemctl "
+    "stop predastore` on the machine of {0}, mount an empty disk at the same path, and run "
+    "`systemctl start predastore`."};
 constexpr Advice kDriveRebuilding{"drive_rebuilding",
                                   "Wait for the rebuild before you stop a node or remove a drive.",
                                   "drive ls --node {0}"};
