@@ -391,6 +391,16 @@ class ConsoleApi(JoinedClusterTest):
         )
         self.assertEqual(user.s3("GET", bucket=bucket, key=own).status, 403)
 
+    def test_derived_keys_are_listed_without_computing_their_access(self) -> None:
+        key = self.new_key()[0]
+        response = self.root.request("GET", "v1/derived-keys")
+        self.assertEqual(response.status, 200)
+        self.assert_schema("KeyList", response)
+        listed = {each["access_key_id"]: each for each in response.json()["keys"]}
+        self.assertIn(self.root_key[0], listed[key]["derived_from"])
+        self.assertNotIn("access", listed[key])
+        self.assertNotIn(self.root_key[0], listed)
+
     def test_a_folder_downloads_as_a_zip_file_whose_names_stay_inside_it(self) -> None:
         bucket = self.bucket("folders")
         plain = {

@@ -24,9 +24,16 @@ class AbortMultipartUpload(OperationTest):
 
     def test_a_condition_is_rejected_and_the_upload_stays(self):
         upload = {"Bucket": self.name, "Key": "k", "UploadId": self.upload((3,), complete=False)[0]}
-        if "IfMatchInitiatedTime" not in self.model.shape_for("AbortMultipartUploadRequest").members:
-            self.skipTest("this botocore lacks the condition")
-        self.refused("NotImplemented", self.s3.abort_multipart_upload, **upload, IfMatchInitiatedTime=0)
+
+        def add_condition(request, **_):  # Older versions of botocore lack the parameter.
+            request.headers["x-amz-if-match-initiated-time"] = "Thu, 01 Jan 1970 00:00:00 GMT"
+
+        event = "before-sign.s3.AbortMultipartUpload"
+        self.s3.meta.events.register(event, add_condition)
+        try:
+            self.refused("NotImplemented", self.s3.abort_multipart_upload, **upload)
+        finally:
+            self.s3.meta.events.unregister(event, add_condition)
         self.assertEqual(len(self.s3.list_parts(**upload)["Parts"]), 1)
 
     def test_its_space_comes_back(self):  # but for the files that are still written to
