@@ -1011,7 +1011,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/derived-keys:
     get:
-      operationId: listDerivedKeys
+      operationId: listKeys2
       summary: "List the keys that other credentials have created"
       description: "Omits their effective access and their last use."
       x-audience: operators
