@@ -22,7 +22,7 @@ class AbortMultipartUpload(OperationTest):
         self.refused("NoSuchUpload", self.s3.abort_multipart_upload, Bucket=self.name, Key="k", UploadId=upload_id)
         self.assertEqual(self.body(), whole)
 
-    def test_a_condition_is_rejected_and_the_upload_stays(self):
+    def test_with_a_condition_it_is_rejected_and_the_upload_stays(self):
         upload = {"Bucket": self.name, "Key": "k", "UploadId": self.upload((3,), complete=False)[0]}
 
         def add_condition(request, **_):  # Older versions of botocore lack the parameter.
