@@ -51,7 +51,7 @@ TEST(OfflineDrives, the_advice_for_a_needed_data_disk_includes_a_metadata_backup
   const Verdict verdict = judge(report);
   ASSERT_FALSE(verdict.is_readable);
   EXPECT_THAT(problem_with(verdict, "drive_failed").advice->next_step,
-              ::testing::ContainsRegex("Only if the disk is destroyed.*meta backup FILE"));
+              ::testing::ContainsRegex("meta backup FILE.*Only if the disk is destroyed"));
 }
 
 TEST(PausedRepair, data_with_too_many_reported_shards_is_not_called_readable) {

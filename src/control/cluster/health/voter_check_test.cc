@@ -72,7 +72,7 @@ TEST_F(VoterHealth, the_advice_is_to_wait_only_if_the_voter_can_catch_up) {
   report_ = three_nodes();
   report_.state.reset();
   own_.failure = "the log is damaged";
-  EXPECT_THAT(first_advice(), HasSubstr("correct the cause of any that cannot vote"));
+  EXPECT_THAT(first_advice(), HasSubstr("the cause of any voter that cannot vote"));
 }
 
 TEST_F(VoterHealth, an_older_release_gets_the_member_list_without_conditions) {
