@@ -45,6 +45,7 @@ constexpr std::array kGuesses = {
               "`predastore env` prints its settings. `predastore import` copies whole buckets "
               "from another store."},
     std::pair{"mb,mkdir", "Did you mean `predastore bucket create`?"},
+    std::pair{"trash restore,trash undelete", "Did you mean `predastore bucket restore`?"},
     std::pair{"rb", "Did you mean `predastore bucket rm`?"},
     std::pair{"scheme,erasure,ec,parity,bucket scheme",
               "`predastore bucket set NAME --rs DATA+PARITY` sets the Reed-Solomon scheme of new "

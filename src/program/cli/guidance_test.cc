@@ -97,6 +97,7 @@ TEST_F(Guidance, a_guessed_word_gets_advice_and_runs_nothing) {
                                       {"repair", "predastore heal status"},
                                       {"backup", "predastore standby"},
                                       {"restore", "predastore bucket restore"},
+                                      {"trash restore", "predastore bucket restore"},
                                       {"upgrade", "predastore status"},
                                       {"ls", "predastore bucket ls"},
                                       {"cp a b", "predastore env"},

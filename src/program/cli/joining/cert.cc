@@ -118,8 +118,7 @@ Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   fmt::print("certificate  {0}.pem\nkey          {0}.key (secret: give it only to {1})\n", out,
              options.name);
   if (role == crypto::Role::operating)
-    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls --config FILE\n",
-               shell_word(out));
+    fmt::print("next: PREDASTORE_OPERATOR={}.pem predastore key ls\n", shell_word(out));
   return {};
 }
 
