@@ -304,7 +304,9 @@ class Activity(JoinedClusterTest):
                               status["reasons"] + status["warnings"])
         down = next(each for each in status["problems"] if each["code"] == "node_down")
         self.assertEqual((down["node"], down["severity"]), ("n3", "error"))
-        self.cluster.wait_for_status_text(down["command"])
+        self.assertEqual(down["command"], "systemctl start predastore")
+        # Only the command line knows that the node belongs to a demo.
+        self.cluster.wait_for_status_text(f"predastore demo start 3 --dir {self.cluster.dir}")
         harness.wait_for("the shard is reported as down",
                          lambda: states() == {**intact, "n3": ("node_down", False)}, TIMEOUT)
         harness.wait_for("activity lacks only n3", lambda: self.ask(
