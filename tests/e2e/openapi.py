@@ -15,7 +15,7 @@ NAMES = {"account": "nothing", "bucket": "nothing", "id": "0" * 20, "name": "not
 
 
 def load():
-    return yaml.safe_load(PATH.read_text())
+    return yaml.load(PATH.read_text(), yaml.CSafeLoader)
 
 
 def resolve(document, schema):

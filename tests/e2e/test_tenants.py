@@ -3,6 +3,7 @@
 
 import base64
 import datetime
+import functools
 import hashlib
 import json
 import re
@@ -36,6 +37,7 @@ GLOBAL_CONDITIONS = [
 ]
 
 
+@functools.cache
 def admin_routes(bucket: str) -> list[tuple[str, str]]:
     """Every route that a policy governs. The file is generated from the route table."""
     names = {"name": bucket, "bucket": bucket, "account": OWNERS[bucket]}
