@@ -327,6 +327,20 @@ class Scheduling(PipelineTest):
         self.script("test", "--all")
         self.assertEqual("".join(self.names()), "aabbcc")
 
+    def test_jobs_in_virtual_time_have_a_low_priority_and_one_core_each(self):
+        self.declare("""
+            [required.sample.waiting]
+            command = "until [ -e build/b ]; do sleep 0.1; done"
+        """ + "".join(f"""
+            [required.sample.{name}]
+            command = "(echo {name} $(nice); sleep 0.3; echo {name}) >>build/ran; >build/{name}"
+            virtual_time = true
+        """ for name in "ab"))
+        one_core = ("taskset", "--cpu-list", str(min(os.sched_getaffinity(0))))
+        self.write("tests/times.txt", "sample/waiting 100 100\nsample/a 2 2\nsample/b 1 1\n")
+        self.finish(self.start("test", "--all", prefix=one_core), 0)
+        self.assertEqual(self.ran(), [("a", "19"), ("a",), ("b", "19"), ("b",)])
+
     def test_a_detached_server_is_ended_and_its_cpu_time_counts(self):
         self.write("server.py", "import os, time\nwhile time.process_time() < 1.1: pass\n"
                    "open('pid', 'w').write(str(os.getpid()))\ntime.sleep(1000)")

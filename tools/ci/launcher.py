@@ -96,8 +96,8 @@ class Launcher:
         if job.tier == "basic":
             environment = without_user_settings(environment, home=log.parent)
             command = privileges.without_privileges(command, log.parent)
-        # Steps precede jobs in a lane, because other jobs wait for them.
-        niceness = 0 if not job.lane else 19 if job.tier else 14
+        # Steps precede other background work, because jobs wait for them.
+        niceness = 0 if not job.is_background else 19 if job.tier else 14
         with log.open("ab") as output:
             child = subprocess.Popen(
                 [sys.executable, SUPERVISOR, str(niceness), *command],

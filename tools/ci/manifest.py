@@ -49,6 +49,7 @@ class Job:
     leaves: dict[str, str] = dataclasses.field(default_factory=dict)
     lane: str = ""
     alone: bool = False
+    virtual_time: bool = False
     reports: bool = False
     seeded: bool = False
 
@@ -56,9 +57,14 @@ class Job:
     def kind(self) -> str:
         return self.name.partition("/")[0]
 
+    @property
+    def is_background(self) -> bool:
+        """It runs at a low priority, on the CPU time that waiting tests leave."""
+        return bool(self.lane) or self.virtual_time
+
     def load(self, cores: int) -> float:
         """The cores that the job reserves. Jobs that mostly wait still need bursts of CPU."""
-        if self.lane:
+        if self.is_background:
             return 0
         return cores if self.alone else min(cores, max(0.5, round(2 * self.cpu / self.seconds) / 2))
 

@@ -1,7 +1,8 @@
 """Runs jobs concurrently, after the steps that they need.
 
-Jobs start in the given order while their load fits the cores. Steps, and jobs with a lane, run at
-a low priority, one at a time in each lane. They use the CPU time that waiting tests leave.
+Jobs start in the given order while their load fits the cores. Background work runs at a low
+priority, and uses the CPU time that waiting tests leave: one step or job in each lane, and one job
+in virtual time for each core.
 
 A deadline decides only which jobs start. Stopping a job at the deadline would hide a hang, or a
 failure that the job has not reported yet.
@@ -27,6 +28,7 @@ class Scheduler:
                  cores: int) -> None:
         self.manifest, self.launcher, self.journal, self.cores = manifest, launcher, journal, cores
         self.running: dict[str, Process] = {}
+        self.last_contended = 0.0  # when a running process last outranked the jobs in virtual time
 
     def run(self, jobs: list[Job], deadline: float = math.inf, may_retry: bool = True) -> None:
         """Records a result for every job. `deadline` is a value of time.monotonic()."""
@@ -73,6 +75,9 @@ class Scheduler:
         tiers = [process.job.tier for process in self.running.values()]
         if job.tier == "basic" and tiers.count("basic") >= BASIC_JOBS_MAX:
             return False
+        if job.virtual_time and self.cores <= sum(each.job.virtual_time
+                                                  for each in self.running.values()):
+            return False
         return (all(self.status_of(self.manifest.steps[name]) == "passed" for name in job.needs)
                 and not (job.lane and any(each.job.lane == job.lane
                                           for each in self.running.values())))
@@ -107,10 +112,14 @@ class Scheduler:
 
     def stop_overdue(self, pending: list[Job]) -> None:
         needed = {step.name for job in pending for step in self.manifest.steps_of(job)}
+        now = time.monotonic()
+        if not all(process.job.virtual_time for process in self.running.values()):
+            self.last_contended = now
         for process in self.running.values():
             job = process.job
             timeout = max(TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR * job.seconds)
-            if not job.lane and time.monotonic() > process.start + timeout:
+            start = max(process.start, self.last_contended) if job.virtual_time else process.start
+            if not job.lane and now > start + timeout:
                 process.stop(Result("failed", f"timed out after {timeout:.0f} s"))
             elif job.lane == "compiler" and job.name not in needed and not job.tier:
                 process.stop(Result("not run", "no job needs it any more"))
