@@ -77,12 +77,5 @@ TEST_F(CapacityStatus, the_advice_for_a_full_drive_names_its_pool) {
   EXPECT_EQ(status().problems.at(0).command, "predastore drive add NEW_PATH --node n1 --pool hdd");
 }
 
-TEST_F(CapacityStatus, beside_a_named_pool_the_advice_also_names_the_default_pool) {
-  add_drives(report_, hdd_, {1000});
-  report_.nodes[0].drives[0].state = shard::DriveState::full;
-  EXPECT_EQ(status().problems.at(0).command,
-            "predastore drive add NEW_PATH --node n1 --pool default");
-}
-
 }  // namespace
 }  // namespace predastore::admin

@@ -75,30 +75,27 @@ std::string resource_of(const cluster::Subject& subject) {
   return subject.drive.empty() ? subject.node : subject.node + ":" + subject.drive;
 }
 
-// Beside named pools, `drive add` may need --pool even for the default pool.
-std::string fill_in(const char* text, const cluster::Subject& subject, bool has_pools) {
-  const bool names_pool = subject.pool && (has_pools || !subject.pool->is_default());
+std::string fill_in(const char* text, const cluster::Subject& subject) {
+  const Pool pool = subject.pool.value_or(Pool{});
   return fmt::format(fmt::runtime(text), shell_word(subject.node),
                      subject.drive.empty() ? "PATH" : shell_word(subject.drive),
-                     names_pool ? " --pool " + subject.pool->name() : "",
+                     pool.is_default() ? "" : " --pool " + pool.name(),
                      shell_word(subject.resource));
 }
 
-std::vector<api::Problem> describe_problems(const std::vector<cluster::Problem>& problems,
-                                            bool has_pools) {
+std::vector<api::Problem> describe_problems(const std::vector<cluster::Problem>& problems) {
   std::vector<api::Problem> all;
   for (const cluster::Problem& problem : problems) {
     const cluster::Advice& advice = *problem.advice;
     api::Problem body{.code = advice.code,
                       .severity = boost::describe::enum_to_string(problem.severity, ""),
                       .text = problem.text,
-                      .next_step = fill_in(advice.next_step, problem.subject, has_pools),
+                      .next_step = fill_in(advice.next_step, problem.subject),
                       .node = unless_empty(problem.subject.node),
                       .drive = unless_empty(problem.subject.drive),
                       .resource = resource_of(problem.subject)};
     if (advice.command != nullptr)
-      body.command =
-          fmt::format("{} {}", advice.program, fill_in(advice.command, problem.subject, has_pools));
+      body.command = fmt::format("{} {}", advice.program, fill_in(advice.command, problem.subject));
     if (problem.is_consequence) {
       body.consequence = true;
       body.next_step = all.back().next_step;
@@ -244,7 +241,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
                    .readable = verdict.is_readable && report.acknowledged_chunks.empty(),
                    .rs = to_text(report.rs),
                    .term = report.term,
-                   .problems = describe_problems(verdict.problems, has_pools(report)),
+                   .problems = describe_problems(verdict.problems),
                    .capacity = pool_capacity(report),
                    .space = space_body(report.account)};
   describe_condition(report, verdict.layout, verdict, body);
