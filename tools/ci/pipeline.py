@@ -192,7 +192,8 @@ class Run:
     def repeat(self) -> None:
         # The load would starve the builds, so a first round without load precedes it.
         first = self.jobs
-        self.jobs = first + [dataclasses.replace(job, name=f"{job.name}#{number}", lane="")
+        self.jobs = first + [dataclasses.replace(job, name=f"{job.name}#{number}", lane="",
+                                                 virtual_time=False)
                              for number in range(1, self.options.repeat + 1) for job in first]
         self.scheduler.run(first, may_retry=False)
         with busy_cores():
@@ -210,7 +211,9 @@ class Run:
                            self.deadline)
 
     def record_times(self) -> None:
-        measured = {name: (result.seconds, result.cpu)
+        # The wall time of a job in virtual time depends on what ran beside it.
+        yielding = {job.name for job in self.jobs if job.virtual_time}
+        measured = {name: (result.cpu if name in yielding else result.seconds, result.cpu)
                     for name, result in self.journal.results.items() if result.status == "passed"}
         times.record(self.manifest.root, measured, self.manifest.jobs)
 

@@ -6,7 +6,7 @@ import subprocess
 
 from ci.manifest import Job, UsageError
 
-# A clone does not know which of its commits are new, so the tree names one that has passed CI.
+# A clone does not know which of its commits are new, so the tree names one that CI has checked.
 BASE = "tools/lint_base.txt"
 
 
