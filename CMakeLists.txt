@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25...4.4)
 if(NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CXX})
   find_program(CMAKE_CXX_COMPILER NAMES clang++-19 clang++ c++)
 endif()
-project(predastore VERSION 0.7.0 LANGUAGES C CXX)
+project(predastore VERSION 0.8.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)

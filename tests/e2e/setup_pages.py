@@ -21,7 +21,7 @@ import installed
 import manual
 from booted_shell import BootedShell, create_network
 
-PACKAGE = "predastore_0.7.0_amd64.deb"
+PACKAGE = "predastore_0.8.0_amd64.deb"
 HEARTBEAT = "systemctl start predastore-heartbeat.service"
 
 
