@@ -21,6 +21,8 @@ SLOWDOWN_EXPECTED = 1.5
 TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR = 1200, 4
 # Basic jobs share the ports of the host, and must fit into 4 GiB.
 BASIC_JOBS_MAX = 4
+# Planning examines every waiting job, which at each poll would take a tenth of a slow core.
+PLAN_SECONDS = 2
 
 
 class Scheduler:
@@ -125,9 +127,12 @@ class Scheduler:
                 process.stop(Result("not run", "no job needs it any more"))
 
     def collect(self) -> None:
-        time.sleep(0.1)
-        for name, process in list(self.running.items()):
-            if result := process.poll():
-                del self.running[name]
-                result.start = process.start - self.journal.start
-                self.journal.record(process.job, result)
+        """Returns when a process has ended, or when it is time to check the deadlines again."""
+        end, count = time.monotonic() + PLAN_SECONDS, len(self.running)
+        while 0 < count == len(self.running) and time.monotonic() < end:
+            time.sleep(0.1)
+            for name, process in list(self.running.items()):
+                if result := process.poll():
+                    del self.running[name]
+                    result.start = process.start - self.journal.start
+                    self.journal.record(process.job, result)
