@@ -187,6 +187,17 @@ class DyingDrive(DrivesThatObey, WithDrives):
         self.assertEqual(status["drive_failures_left"], 1, status)
         self.ledger.verify(self.s3, "healed")
 
+        self.order(f"eio {path.with_name('2')}/")
+        second = next(place for place in self.drives() if place.endswith("drives/2"))
+        harness.wait_for("it fails too", lambda: self.drives()[second]["state"] == "failed", 120)
+        for words in ([second], [f"{second}/", "--node", "n1"]):
+            self.assertIn("too few drives are online", self.refuse("remove", *words))
+        self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
+        self.drive("add", self.cluster.base / "spare")
+        self.drive("remove", second)
+        self.cluster.wait_healthy()
+        self.ledger.verify(self.s3, "with the spare")
+
 
 if __name__ == "__main__":
     harness.main()

@@ -338,7 +338,8 @@ Task<Result<T>> DriveManager::on_disk(std::function<Result<T>()> work) {
   if (threads_ || result) co_return result;
   co_return make_error(
       ErrorCode::Io,
-      "cannot change drives: a disk of the node timed out. Remove failed drives first");
+      "cannot change drives: a disk of the node timed out. Unmount the failed disk with "
+      "`umount --lazy`, and repeat the command");
 }
 
 }  // namespace predastore::drives

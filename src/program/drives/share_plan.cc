@@ -64,7 +64,7 @@ Result<ShareSteps> extend_shares(const std::vector<ShareHolder>& holders, KeySha
   for (const ShareHolder& holder : holders) {
     if (active.sharing != Sharing::drives || by_slot.contains(holder.slot)) continue;
     if (active.index_max >= crypto::kShareIndexMax)
-      return make_error(ErrorCode::NoSpace, "too many key shares. Remove the failed drives");
+      return make_error(ErrorCode::NoSpace, "too many key shares. Replace the failed drives");
     by_slot[holder.slot] = ++active.index_max;
   }
   ShareSteps steps(1);

@@ -1,5 +1,7 @@
 #include "admin/api/drives.h"
 
+#include <fmt/format.h>
+
 #include "admin/route.h"
 #include "admin/scrub_report.h"
 #include "cluster/health/pool_report.h"
@@ -33,24 +35,30 @@ Task<Result<api::DriveList>> replace_drive(const Call& call, api::DrivePath requ
 // Repair spares the clients' reserve only while the node waits for a replacement.
 Result<void> check_rebuild_fits(const cluster::ClusterReport& report, const std::string& node_name,
                                 const std::string& path) {
+  const std::string_view name = std::string_view{path}.substr(0, path.find_last_not_of('/') + 1);
   for (const cluster::ClusterReport& part : cluster::pool_reports(report)) {
     const auto node = std::ranges::find(part.nodes, node_name, &cluster::NodeReport::name);
     if (node == part.nodes.end()) break;
-    const auto is_named = [&path](const shard::DriveInfo& drive) {
-      return path == drive.place || path == drive.directory;
+    const auto is_named = [&path, name](const shard::DriveInfo& drive) {
+      return path == drive.place || name == drive.place || name == drive.directory;
     };
     // Only the node itself can resolve other spellings, such as links.
     const auto whole = std::ranges::find(report.nodes, node_name, &cluster::NodeReport::name);
     const bool is_other_spelling = std::ranges::none_of(whole->drives, is_named);
     for (const shard::DriveInfo& drive : node->drives) {
-      if (drive.state != shard::DriveState::failed || !(is_other_spelling || is_named(drive)) ||
-          !cluster::lacks_space_for(part, *node, drive))
+      if (drive.state != shard::DriveState::failed || !(is_other_spelling || is_named(drive)))
         continue;
-      const char* const reason = is_other_spelling
-                                     ? "specify the path as `predastore drive ls` shows it"
-                                     : "its shards would fill the other drives, and uploads would "
-                                       "stop. Replace the drive, or add another one first";
-      return make_error(ErrorCode::Conflict, "cannot remove " + path + ": " + reason);
+      const std::optional<bool> has_space = cluster::has_space_for(part, *node, drive);
+      // A repeated request for a drive that is gone is another spelling too.
+      if (has_space.value_or(is_other_spelling)) continue;
+      const char* reason =
+          has_space ? "its shards would fill the other drives, and uploads would stop. Replace the "
+                      "drive, or add another one first"
+                    : "too few drives are online to rebuild its shards. Replace the drive, or "
+                      "first add another one or start the nodes that are down. To keep fewer "
+                      "drives, first migrate the buckets to a narrower scheme";
+      if (is_other_spelling) reason = "specify the path as `predastore drive ls` shows it";
+      return make_error(ErrorCode::Conflict, fmt::format("cannot remove {}: {}", path, reason));
     }
   }
   return {};

@@ -237,8 +237,8 @@ bool does_drive_rebuild_fit(const ClusterReport& part) {
 
 // A drive that never opened is assumed to have held as much as the fullest one. Once its shards are
 // queued, less may be left. A new or paused leader has not measured all queued chunks.
-bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
-                     const shard::DriveInfo& failed) {
+std::optional<bool> has_space_for(const ClusterReport& part, const NodeReport& node,
+                                  const shard::DriveInfo& failed) {
   std::uint64_t held = failed.status.live_bytes;
   if (failed.status.capacity_bytes == 0) {
     for (const shard::DriveInfo& drive : node.drives)
@@ -253,7 +253,9 @@ bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
     left = std::min(left, static_cast<double>(progress.bytes_left) / part.rs.data_shards +
                               unmeasured * average_shard_bytes(part, part.rs));
   }
-  return !fits_beside(part, node, failed, left).value_or(true);
+  // The shards of a node's last drive may wait for a replacement without being queued.
+  if (left <= 0 && !has_only_failed_drives(node.drives)) return true;
+  return fits_beside(part, node, failed, left);
 }
 
 std::optional<std::string> migration_advice(const ClusterReport& report) {

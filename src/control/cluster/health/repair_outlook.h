@@ -26,9 +26,10 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report);
 
 // Whether the shards of any one drive of a pool can be rebuilt before that drive is replaced.
 bool does_drive_rebuild_fit(const ClusterReport& part);
-// Whether the other drives of its pool lack the space for the shards that a failed drive held.
-bool lacks_space_for(const ClusterReport& part, const NodeReport& node,
-                     const shard::DriveInfo& failed);
+// Whether the other drives of its pool have the space for the shards that a failed drive held;
+// none if they are too few to take any of them.
+std::optional<bool> has_space_for(const ClusterReport& part, const NodeReport& node,
+                                  const shard::DriveInfo& failed);
 
 // Recommends a migration if a large cluster still stores chunks with one parity shard, although new
 // buckets get more.
