@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Buckets and classes select pools, and the rings follow the drives."""
 
+import os
+
 import harness
 from harness import Pattern
 from pool_fixtures import PooledCluster, PooledMachineTest, wait_for_pools
@@ -30,6 +32,17 @@ class OneMachine(PooledMachineTest):
         self.cli("drive", "rm", "hdd4")
         self.cli("drive", "add", "hdd5", "--pool", "hdd")
         wait_for_pools(self, default=1, hdd=4)
+
+    def test_a_rejected_drive_is_left_as_it_was(self):
+        self.start("--pool", "hdd=hdd{1...3}")
+        disk = self.base / "hdd4"
+        self.assertNotIn("was created", self.run_admin("drive", "add", disk / "data").stderr)
+        self.assertFalse(disk.exists())
+        if os.geteuid() == 0:
+            disk.mkdir()
+            os.chown(disk, 65534, 65534)
+            expect_error(self, "--pool hdd", f"drive add {disk}")
+            self.assertEqual((disk.stat().st_uid, disk.stat().st_gid), (65534, 65534))
 
     def test_a_machine_whose_drives_all_have_labels(self):
         self.start("ssd2", "ssd3", "--pool", "ssd", "--pool", "hdd=hdd{1...3}")

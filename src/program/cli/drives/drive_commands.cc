@@ -1,9 +1,12 @@
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <memory>
+#include <tuple>
 
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
@@ -79,23 +82,43 @@ void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
   table.print();
 }
 
-// Resolves the path as the shell would, and creates a new drive's directory, which may need root.
+// Resolves the path as the shell would, and creates a replacement's directory, which may need root.
 Result<std::string> prepare_local_path(const drives::ConfigFile& file,
                                        const admin::DriveCall& call) {
-  std::string path = drives::absolute_path(call.path);
+  const std::string path = drives::absolute_path(call.path);
   auto drive = file.find_drive(call.path);
   if (!drive) drive = file.find_drive(path);
   if (drive && call.verb == DriveVerb::replace && drives::is_unused(drive->directory)) {
     PREDA_CHECK(drives::prepare_drive(file.config, drive->directory));
   }
   if (drive) return drive->place;
-  if (call.verb != DriveVerb::add) return call.path;
+  return call.verb == DriveVerb::add ? path : call.path;
+}
+
+// The node can check only a directory that it may use. If it rejects the drive, the directory
+// returns to its earlier state.
+Result<admin::api::DriveList> add_local_drive(DriveClient& client, const node::Config& config,
+                                              const admin::DriveCall& call) {
+  std::filesystem::path directory = drives::resolved_path(call.path);
+  std::filesystem::path existing = directory;
+  struct stat before{};
+  while (::stat(existing.c_str(), &before) != 0 && existing.has_relative_path())
+    existing = existing.parent_path();
+  const bool existed = existing == directory;
   PREDA_CHECK(drives::check_drive_capacity(call.capacity_bytes));
-  std::error_code error;
-  const bool existed = std::filesystem::exists(path, error);
-  PREDA_CHECK(drives::prepare_drive(file.config, call.path));
-  if (!existed) fmt::print(stderr, "predastore: {}\n", drives::created_drive_warning(path));
-  return path;
+  PREDA_CHECK(drives::prepare_drive(config, call.path));
+  auto drives = client.execute(call);
+  const bool may_be_added = drives || drives.error().code == ErrorCode::Unavailable ||
+                            drives.error().code == ErrorCode::Internal;
+  if (may_be_added) {
+    if (!existed) fmt::print(stderr, "predastore: {}\n", drives::created_drive_warning(call.path));
+  } else if (!existed) {
+    while (directory != existing && ::rmdir(directory.c_str()) == 0)
+      directory = directory.parent_path();
+  } else if (drives::is_unused(directory)) {
+    std::ignore = ::chown(directory.c_str(), before.st_uid, before.st_gid);
+  }
+  return drives;
 }
 
 // Reports the progress. When the drain has ended, a repeated request returns the outcome.
@@ -146,6 +169,8 @@ Result<admin::api::DriveList> run_drive_command(const ClusterChoice& cluster,
     PREDA_TRY(call.path, prepare_local_path(file, call));
   }
   DriveClient client{file.config, node};
+  if (node.empty() && call.verb == DriveVerb::add && !file.find_drive(call.path))
+    return add_local_drive(client, file.config, call);
   PREDA_TRY(admin::api::DriveList drives, client.execute(call));
   const std::string place = drives.changed.value_or(call.path);
   if (call.verb != DriveVerb::remove || admin::drive_at(drives, place) == nullptr) return drives;
