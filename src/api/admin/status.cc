@@ -77,10 +77,11 @@ std::string resource_of(const cluster::Subject& subject) {
 
 std::string fill_in(const char* text, const cluster::Subject& subject) {
   const Pool pool = subject.pool.value_or(Pool{});
-  return fmt::format(fmt::runtime(text), shell_word(subject.node),
-                     subject.drive.empty() ? "PATH" : shell_word(subject.drive),
+  const std::string drive = subject.drive.empty() ? "PATH" : shell_word(subject.drive);
+  return fmt::format(fmt::runtime(text), shell_word(subject.node), drive,
                      pool.is_default() ? "" : " --pool " + pool.name(),
-                     shell_word(subject.resource));
+                     shell_word(subject.resource),
+                     subject.drive.starts_with('/') ? drive : "DRIVE_PATH");
 }
 
 std::vector<api::Problem> describe_problems(const std::vector<cluster::Problem>& problems) {

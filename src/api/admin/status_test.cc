@@ -175,6 +175,17 @@ TEST(Status, the_advice_for_a_failed_drive_puts_a_restart_before_an_empty_disk) 
   }
 }
 
+TEST(Status, only_predastore_gets_the_relative_path_of_a_drive) {
+  ClusterReport report = three_nodes();
+  shard::DriveInfo& drive = report.nodes[0].drives.emplace_back();
+  drive.place = "drives/1";
+  drive.state = shard::DriveState::failed;
+  report.nodes[0].drives.emplace_back().state = shard::DriveState::ok;
+  const api::Problem problem = problem_with_code(report, "drive_failed");
+  EXPECT_THAT(problem.next_step, ::testing::HasSubstr("`chown predastore: DRIVE_PATH`"));
+  EXPECT_EQ(problem.command, "predastore drive replace drives/1 --node n1");
+}
+
 TEST(Status, the_failed_disk_of_a_data_directory_gets_no_command_that_stops_another_node) {
   ClusterReport report = three_nodes();
   shard::DriveInfo& drive = report.nodes[2].drives.emplace_back();

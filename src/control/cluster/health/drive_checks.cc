@@ -27,7 +27,7 @@ struct FailureAdvice {
 constexpr FailureAdvice kReplaceDrive{
     "Check that the disk is mounted and has free space. After a cable or controller fault, restart "
     "the node. If the disk is broken, mount an empty disk at the same path, run `chown predastore: "
-    "{1}` there, and replace the drive. If you have no spare disk, wait for one. Only if the other "
+    "{4}` there, and replace the drive. If you have no spare disk, wait for one. Only if the other "
     "drives are enough for the scheme and have space for the shards, you can instead run "
     "`predastore drive rm {1} --node {0}`.",
     "drive replace {1} --node {0}"};
@@ -43,7 +43,7 @@ constexpr FailureAdvice kReplaceDefaultDrive{
 constexpr FailureAdvice kKeepDrive{
     "Keep the affected objects. If the failed drives can be mounted or reconnected, do that and "
     "restart their nodes. Only if the disk is destroyed, mount an empty disk at the same path, and "
-    "run `chown predastore: {1}` and `predastore drive replace {1} --node {0}` there. The status "
+    "run `chown predastore: {4}` and `predastore drive replace {1} --node {0}` there. The status "
     "then reports what is lost."};
 constexpr FailureAdvice kReplaceDataDisk{
     "This disk also holds the data directory, so it cannot be unmounted while the node runs. If no "

@@ -13,8 +13,8 @@
 // What every check returns.
 namespace predastore::cluster {
 
-// A constant beside its check. In the texts, {0} is the node, {1} the drive, {2} its --pool and {3}
-// the resource.
+// A constant beside its check. In the texts, {0} is the node, {1} the drive, {2} its --pool, {3}
+// the resource, and {4} the drive's path for other programs.
 struct Advice {
   const char* code;
   const char* next_step;
