@@ -60,10 +60,7 @@ jobs:
           distribution: temurin
           java-version: 25
       - run: .github/install_maven
-      - name: Install Rust
-        run: |
-          curl -fsSL --retry 3 https://sh.rustup.rs | sh -s -- -y --no-modify-path --profile minimal --default-toolchain 1.100
-          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
+      - run: .github/install_rust
       - uses: actions/cache/restore@v6
         with:
           path: /var/cache/ccache
