@@ -190,8 +190,11 @@ class DyingDrive(DrivesThatObey, WithDrives):
         self.order(f"eio {path.with_name('2')}/")
         second = next(place for place in self.drives() if place.endswith("drives/2"))
         harness.wait_for("it fails too", lambda: self.drives()[second]["state"] == "failed", 120)
-        for words in ([second], [f"{second}/", "--node", "n1"]):
-            self.assertIn("too few drives are online", self.refuse("remove", *words))
+        self.assertIn("too few drives are online", self.refuse("remove", second))
+        link = self.cluster.base / "link"
+        link.symlink_to(second)
+        for spelling in (f"{second}/", second.replace("/drives/", "//drives/./"), link):
+            self.assertIn("too few drives are online", self.refuse("remove", spelling, "--node", "n1"))
         self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
         self.drive("add", self.cluster.base / "spare")
         self.drive("remove", second)

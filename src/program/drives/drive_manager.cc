@@ -92,7 +92,7 @@ DriveManager::DriveManager(Environment env, Parts parts)
       changes_(env.clock, 1) {}
 
 Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call) {
-  if (call.verb == DriveVerb::list) co_return list();
+  if (call.verb == DriveVerb::list && call.path.empty()) co_return list();
   if (!parts_.config.read_only_reason.empty())
     co_return make_error(ErrorCode::Conflict, parts_.config.read_only_reason);
   if (call.verb == DriveVerb::scrub) {
@@ -110,6 +110,13 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
                          "another drive change is in progress on this node. Retry later");
   const SemaphoreHold hold{changes_, 1};
   PREDA_CO_TRY(ConfigFile file, co_await load_file());
+  if (call.verb == DriveVerb::list) {  // with a path, it also names that drive
+    std::function<Result<node::DriveEntry>()> find = [file, call] {
+      return file.find_drive(call.path);
+    };
+    PREDA_CO_TRY(const node::DriveEntry found, co_await on_disk(std::move(find)));
+    co_return admin::api::DriveList{list().drives, found.place};
+  }
   const Result<std::string> place = co_await change(std::move(file), call);
   admin::api::DriveList drives = list();
   if (!call.path.empty()) drives.changed = place ? *place : call.path;

@@ -34,39 +34,36 @@ Task<Result<api::DriveList>> replace_drive(const Call& call, api::DrivePath requ
 
 // Repair spares the clients' reserve only while the node waits for a replacement.
 Result<void> check_rebuild_fits(const cluster::ClusterReport& report, const std::string& node_name,
-                                const std::string& path) {
-  const std::string_view name = std::string_view{path}.substr(0, path.find_last_not_of('/') + 1);
+                                const std::string& place) {
   for (const cluster::ClusterReport& part : cluster::pool_reports(report)) {
     const auto node = std::ranges::find(part.nodes, node_name, &cluster::NodeReport::name);
     if (node == part.nodes.end()) break;
-    const auto is_named = [&path, name](const shard::DriveInfo& drive) {
-      return path == drive.place || name == drive.place || name == drive.directory;
-    };
-    // Only the node itself can resolve other spellings, such as links.
-    const auto whole = std::ranges::find(report.nodes, node_name, &cluster::NodeReport::name);
-    const bool is_other_spelling = std::ranges::none_of(whole->drives, is_named);
-    for (const shard::DriveInfo& drive : node->drives) {
-      if (drive.state != shard::DriveState::failed || !(is_other_spelling || is_named(drive)))
-        continue;
-      const std::optional<bool> has_space = cluster::has_space_for(part, *node, drive);
-      // A repeated request for a drive that is gone is another spelling too.
-      if (has_space.value_or(is_other_spelling)) continue;
-      const char* reason =
-          has_space ? "its shards would fill the other drives, and uploads would stop. Replace the "
-                      "drive, or add another one first"
-                    : "too few drives are online to rebuild its shards. Replace the drive, or "
-                      "first add another one or start the nodes that are down. To keep fewer "
-                      "drives, first migrate the buckets to a narrower scheme";
-      if (is_other_spelling) reason = "specify the path as `predastore drive ls` shows it";
-      return make_error(ErrorCode::Conflict, fmt::format("cannot remove {}: {}", path, reason));
-    }
+    const auto drive = std::ranges::find(node->drives, place, &shard::DriveInfo::place);
+    if (drive == node->drives.end() || drive->state != shard::DriveState::failed) continue;
+    const std::optional<bool> has_space = cluster::has_space_for(part, *node, *drive);
+    if (has_space.value_or(false)) continue;
+    const char* reason =
+        has_space ? "its shards would fill the other drives, and uploads would stop. Replace the "
+                    "drive, or add another one first"
+                  : "too few drives are online to rebuild its shards. Replace the drive, or "
+                    "first add another one or start the nodes that are down. To keep fewer "
+                    "drives, first migrate the buckets to a narrower scheme";
+    return make_error(ErrorCode::Conflict, fmt::format("cannot remove {}: {}", place, reason));
   }
   return {};
 }
 
 Task<Result<api::DriveList>> remove_drive(const Call& call, api::DrivePath request) {
-  const cluster::ClusterReport report = co_await call.poll_nodes();
-  PREDA_CO_CHECK(check_rebuild_fits(report, call.parameters[0], request.path));
+  // Only the node itself can resolve other spellings of the path, such as links.
+  DriveCall lookup{DriveVerb::list, request.path};
+  const Result<api::DriveList> found = co_await call.drives(call.parameters[0], std::move(lookup));
+  if (found) {
+    const cluster::ClusterReport report = co_await call.poll_nodes();
+    PREDA_CO_CHECK(
+        check_rebuild_fits(report, call.parameters[0], found->changed.value_or(request.path)));
+  } else if (found.error().code != ErrorCode::NotFound) {  // a repeated removal finds no drive
+    co_return found.error();
+  }
   DriveCall removal{DriveVerb::remove, request.path};
   co_return co_await call.drives(call.parameters[0], std::move(removal));
 }
