@@ -192,8 +192,8 @@ class DyingDrive(DrivesThatObey, WithDrives):
         harness.wait_for("it fails too", lambda: self.drives()[second]["state"] == "failed", 120)
         self.assertIn("too few drives are online", self.refuse("remove", second))
         link = self.cluster.base / "link"
-        link.symlink_to(second)
-        for spelling in (f"{second}/", second.replace("/drives/", "//drives/./"), link):
+        link.symlink_to(path.with_name("2"))
+        for spelling in (link, f"{path.parent}//./2/"):
             self.assertIn("too few drives are online", self.refuse("remove", spelling, "--node", "n1"))
         self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
         self.drive("add", self.cluster.base / "spare")
