@@ -66,13 +66,17 @@ class OneMachine(LiveTest):
         site.administer(machine, "heal", "resume")
         self.expect_clean_health()
 
-    def test_a_disk_that_was_mounted_over_its_replacement_keeps_its_shards(self):
+    def test_an_unmounted_disk_needs_a_replacement_and_keeps_its_shards_when_it_returns(self):
         site = self.site
         builders.serve_directories(site, 3)
         site.wait_until(any_drive_may_fail)
         machine = site.machines[0]
         point = machine.points[2]
         original = machine.detach(point)
+        rejected = self.replace(machine, point)
+        self.assertIn(f"nothing is mounted at {point}", rejected.stderr)
+        self.assertEqual(list(point.iterdir()), [])
+        machine.attach(point, site.new_disk())
         site.administer(machine, "drive", "replace", point)
         harness.wait_for("the rebuild has begun", lambda: any(point.glob("shards/*.shard")))
         site.wait_until(any_drive_may_fail)
@@ -80,7 +84,7 @@ class OneMachine(LiveTest):
         stray = next(point.glob("shards/*.shard"))
         # A running server creates such files until its next check of drive.id.
         shutil.copy(stray, original.path / "shards")
-        machine.attach(point, original)
+        machine.exchange(point, original)
         machine.start()
         self.assertNotIn("belongs to another", str(site.wait_until(is_complete)["problems"]))
         self.expect_clean_health()

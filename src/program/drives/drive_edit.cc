@@ -55,11 +55,37 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
                                 config.node_name, path, reason));
 }
 
+// The drive map also has the mount points that /etc/fstab lacks. Only working drives are read,
+// because a failed one can hang.
+Result<void> check_disk_is_mounted(const node::Config& config, const std::string& path,
+                                   const admin::api::DriveList& running) {
+  MountTable table = MountTable::load();
+  if (table.mounted.empty()) return {};
+  std::vector<std::string> working;
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    const admin::api::Drive* const in_use = admin::drive_at(running, drive.place);
+    if (in_use == nullptr || in_use->state == "failed") continue;
+    const std::optional<shard::DriveMap> map = load_drive_map(drive.directory);
+    if (!map) continue;
+    table.expected.insert(map->mount_points.begin(), map->mount_points.end());
+    working.push_back(resolved_path(drive.directory));
+  }
+  const std::optional<std::string> point = table.unmounted_point(resolved_path(path));
+  const auto is_inside = [&point](const std::string& other) { return is_beneath(other, *point); };
+  if (!point || std::ranges::any_of(working, is_inside)) return {};
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("cannot use {}: nothing is mounted at {}. Mount the new disk "
+                                "there, and repeat the command",
+                                path, *point));
+}
+
 // A new disk at the data directory lacks the drive's directory, which the node then creates.
-Result<void> check_replacement(const node::Config& config, const std::string& path) {
+Result<void> check_replacement(const node::Config& config, const std::string& path,
+                               const admin::api::DriveList& running) {
   // DriveSet decides whether a directory with files is a drive of this node.
   if (!is_unused(path)) return check_permission(config, path);
   PREDA_CHECK(check_fstab(resolved_path(path)));
+  PREDA_CHECK(check_disk_is_mounted(config, path, running));
   const std::string data = resolved_path(config.data_dir);
   const bool is_on_new_data_disk = resolved_path(path).starts_with(data + "/drives/") &&
                                    MountTable::load().mount_point_of(data) == data;
@@ -168,7 +194,7 @@ Result<ConfigFile> ConfigFile::parse(std::string text, const std::string& path) 
 Result<node::DriveEntry> ConfigFile::find_drive(const std::string& path) const {
   const std::vector<node::DriveEntry> drives = node::drives_of(config);
   for (const node::DriveEntry& drive : drives) {
-    if (drive.place == path) return drive;
+    if (drive.place == path || drive.place + "/" == path) return drive;
   }
   // Its removal gives a numbered drive another spelling, but a repeated command has the old one.
   const std::string numbered = absolute_path(config.data_dir + "/" + path);
@@ -202,7 +228,7 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
   if (call.verb == DriveVerb::remove)
     return plan_removal(file, drive, admin::drive_at(running, drive.place));
   if (call.verb == DriveVerb::replace) {
-    PREDA_CHECK(check_replacement(file.config, drive.directory));
+    PREDA_CHECK(check_replacement(file.config, drive.directory, running));
   }
   return DriveEdit{file, file, drive.place};
 }
