@@ -193,11 +193,14 @@ class DyingDrive(DrivesThatObey, WithDrives):
         self.assertIn("too few drives are online", self.refuse("remove", second))
         link = self.cluster.base / "link"
         link.symlink_to(path.with_name("2"))
-        for spelling in (link, f"{path.parent}//./2/"):
+        edited = self.config().read_text().replace(f'"{second}"', f'"./{second}"')
+        self.assertNotEqual(edited, self.config().read_text())
+        self.config().write_text(edited)  # the running node still has the old spelling
+        for spelling in (link, f"./{second}/", f"{path.parent}//./2/"):
             self.assertIn("too few drives are online", self.refuse("remove", spelling, "--node", "n1"))
         self.assertEqual(self.drive("remove", "/nowhere", check=False).returncode, 4)
         self.drive("add", self.cluster.base / "spare")
-        self.drive("remove", second)
+        self.drive("remove", link)
         self.cluster.wait_healthy()
         self.ledger.verify(self.s3, "with the spare")
 

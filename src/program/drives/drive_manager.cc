@@ -115,7 +115,11 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
       return file.find_drive(call.path);
     };
     PREDA_CO_TRY(const node::DriveEntry found, co_await on_disk(std::move(find)));
-    co_return admin::api::DriveList{list().drives, found.place};
+    admin::api::DriveList drives = list();
+    for (const shard::DriveInfo& running : parts_.drives.drives()) {
+      if (running.directory == found.directory) drives.changed = running.place;
+    }
+    co_return drives;
   }
   const Result<std::string> place = co_await change(std::move(file), call);
   admin::api::DriveList drives = list();
