@@ -207,7 +207,7 @@ Result<void> print_new_node(const procedures::FirstNode& created, node::Config c
              drives == 1 ? "" : fmt::format(" with {} drives{}", drives, scheme));
   if (!created.generates_key) return {};
   PREDA_TRY(const node::RootKey key, node::load_root_key(config.root_key_file));
-  fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
+  fmt::print("credentials for S3 clients (also saved in {}/root_key.toml):\n  {}\n",
              created.directory, client_environment(config, key));
   return {};
 }
