@@ -36,9 +36,11 @@ class OneMachine(LiveTest):
         self.expect_clean_health()
 
         for point in hard_disks:
-            machine.exchange(point, site.new_disk())
+            machine.detach(point)
         site.wait_until(lambda status: "no_quorum" in codes(status))
         for point in hard_disks:
+            self.assertIn("nothing is mounted", self.replace(machine, point).stderr)
+            machine.attach(point, site.new_disk())
             self.assertRegex(self.replace(machine, point).stderr,
                              "was replaced, but .*`predastore recover`.*Stop the node")
         machine.stop()

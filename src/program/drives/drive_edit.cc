@@ -55,21 +55,23 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
                                 config.node_name, path, reason));
 }
 
-// The drive map also has the mount points that /etc/fstab lacks. Only working drives are read,
-// because a failed one can hang.
+// The drive map also has the mount points that /etc/fstab lacks. Failed drives are not read,
+// because they can hang.
 Result<void> check_disk_is_mounted(const node::Config& config, const std::string& path,
                                    const admin::api::DriveList& running) {
   MountTable table = MountTable::load();
   if (table.mounted.empty()) return {};
-  std::vector<std::string> working;
+  std::vector<std::string> working{resolved_path(config.data_dir)};
   for (const node::DriveEntry& drive : node::drives_of(config)) {
     const admin::api::Drive* const in_use = admin::drive_at(running, drive.place);
-    if (in_use == nullptr || in_use->state == "failed") continue;
-    const std::optional<shard::DriveMap> map = load_drive_map(drive.directory);
-    if (!map) continue;
-    table.expected.insert(map->mount_points.begin(), map->mount_points.end());
-    working.push_back(resolved_path(drive.directory));
+    if (in_use != nullptr && in_use->state != "failed")
+      working.push_back(resolved_path(drive.directory));
   }
+  std::erase_if(working, [&table](const std::string& directory) {
+    const std::optional<shard::DriveMap> map = load_drive_map(directory);
+    if (map) table.expected.insert(map->mount_points.begin(), map->mount_points.end());
+    return !map;
+  });
   const std::optional<std::string> point = table.unmounted_point(resolved_path(path));
   const auto is_inside = [&point](const std::string& other) { return is_beneath(other, *point); };
   if (!point || std::ranges::any_of(working, is_inside)) return {};
