@@ -75,9 +75,10 @@ class OneMachine(LiveTest):
         machine = site.machines[0]
         point = machine.points[2]
         original = machine.detach(point)
+        (point / "metadata").mkdir(exist_ok=True)  # as a checkpoint that was running leaves it
         rejected = self.replace(machine, point)
         self.assertIn(f"nothing is mounted at {point}", rejected.stderr)
-        self.assertEqual(list(point.iterdir()), [])
+        self.assertFalse((point / "drive.id").exists())
         machine.attach(point, site.new_disk())
         site.administer(machine, "drive", "replace", point)
         harness.wait_for("the rebuild has begun", lambda: any(point.glob("shards/*.shard")))

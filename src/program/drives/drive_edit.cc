@@ -84,10 +84,13 @@ Result<void> check_disk_is_mounted(const node::Config& config, const std::string
 // A new disk at the data directory lacks the drive's directory, which the node then creates.
 Result<void> check_replacement(const node::Config& config, const std::string& path,
                                const admin::api::DriveList& running) {
+  // A write that was running during the unmount can leave files beneath the mount point.
+  if (!load_drive_identity(path)) {
+    PREDA_CHECK(check_fstab(resolved_path(path)));
+    PREDA_CHECK(check_disk_is_mounted(config, path, running));
+  }
   // DriveSet decides whether a directory with files is a drive of this node.
   if (!is_unused(path)) return check_permission(config, path);
-  PREDA_CHECK(check_fstab(resolved_path(path)));
-  PREDA_CHECK(check_disk_is_mounted(config, path, running));
   const std::string data = resolved_path(config.data_dir);
   const bool is_on_new_data_disk = resolved_path(path).starts_with(data + "/drives/") &&
                                    MountTable::load().mount_point_of(data) == data;
