@@ -75,7 +75,9 @@ class OneMachine(LiveTest):
         machine = site.machines[0]
         point = machine.points[2]
         original = machine.detach(point)
-        (point / "metadata").mkdir(exist_ok=True)  # as a checkpoint that was running leaves it
+        # Writes that were running during the unmount leave such files.
+        (point / "metadata").mkdir(exist_ok=True)
+        shutil.copy(original.path / "drives.map", point)
         rejected = self.replace(machine, point)
         self.assertIn(f"nothing is mounted at {point}", rejected.stderr)
         self.assertFalse((point / "drive.id").exists())

@@ -56,22 +56,21 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
 }
 
 // The drive map also has the mount points that /etc/fstab lacks. Failed drives are not read,
-// because they can hang.
+// because they can hang. Without a working drive, only the data directory has the map.
 Result<void> check_disk_is_mounted(const node::Config& config, const std::string& path,
                                    const admin::api::DriveList& running) {
   MountTable table = MountTable::load();
   if (table.mounted.empty()) return {};
-  std::vector<std::string> working{resolved_path(config.data_dir)};
+  std::vector<std::string> working;
   for (const node::DriveEntry& drive : node::drives_of(config)) {
     const admin::api::Drive* const in_use = admin::drive_at(running, drive.place);
-    if (in_use != nullptr && in_use->state != "failed")
+    if (in_use != nullptr && in_use->state != "failed" && load_drive_identity(drive.directory))
       working.push_back(resolved_path(drive.directory));
   }
-  std::erase_if(working, [&table](const std::string& directory) {
-    const std::optional<shard::DriveMap> map = load_drive_map(directory);
-    if (map) table.expected.insert(map->mount_points.begin(), map->mount_points.end());
-    return !map;
-  });
+  for (const std::string& directory : working.empty() ? std::vector{config.data_dir} : working) {
+    if (const std::optional<shard::DriveMap> map = load_drive_map(directory))
+      table.expected.insert(map->mount_points.begin(), map->mount_points.end());
+  }
   const std::optional<std::string> point = table.unmounted_point(resolved_path(path));
   const auto is_inside = [&point](const std::string& other) { return is_beneath(other, *point); };
   if (!point || std::ranges::any_of(working, is_inside)) return {};
