@@ -17,6 +17,7 @@ constexpr std::size_t kQuietMaxBytes = 64;  // of a datagram that only acknowled
 constexpr Duration kBlockedPatience = 100ms;
 constexpr std::size_t kFirstIdBytes = 16;
 constexpr std::size_t kWatchedPeersMax = 12;
+constexpr std::uint8_t kRemovedAlert = GNUTLS_A_ACCESS_DENIED;
 
 Error gone(std::string why) { return make_error(ErrorCode::Unavailable, std::move(why)); }
 
@@ -63,7 +64,8 @@ Result<std::shared_ptr<QuicConnection>> QuicConnection::accept(
     const SocketAddress& remote) {
   std::shared_ptr<QuicConnection> result{new QuicConnection{host, true, remote}};
   // A node whose certificate is this node's own is a copy of it, which must not exist.
-  auto is_member = [&options = host.options()](const crypto::Holder& holder) {
+  auto is_member = [&options = host.options(), self = result.get()](const crypto::Holder& holder) {
+    self->is_peer_removed_ = options.is_removed(holder.node);
     return holder.node != options.self && (!options.admits || options.admits(holder));
   };
   PREDA_TRY(auto tls, TlsSession::server(std::move(credentials), host.options().large_packets,
@@ -242,6 +244,7 @@ bool QuicConnection::flush(Instant now) {
     return true;
   }
   ngtcp2_conn_update_pkt_tx_time(connection_, ts);
+  is_close_authentic_ = !is_server_ && ngtcp2_conn_get_handshake_completed(connection_) != 0;
   if (ready_.size() > 1) {  // the next flush begins with another stream
     ready_.push_back(std::move(ready_.front()));
     ready_.pop_front();
@@ -332,18 +335,31 @@ void QuicConnection::fail(int code) {
   ngtcp2_ccerr reason;
   ngtcp2_ccerr_default(&reason);
   switch (code) {
-    case NGTCP2_ERR_DRAINING: close_with(gone("the peer closed the connection"), nullptr); return;
+    case NGTCP2_ERR_DRAINING: on_peer_close(); return;
     case NGTCP2_ERR_IDLE_CLOSE: close_with(gone("the peer is not responding"), nullptr); return;
     case NGTCP2_ERR_HANDSHAKE_TIMEOUT: close_with(gone("the handshake timed out"), nullptr); return;
     case NGTCP2_ERR_DROP_CONN:
     case NGTCP2_ERR_RETRY: close_with(gone("failed to establish a connection"), nullptr); return;
     case NGTCP2_ERR_CRYPTO:
-      ngtcp2_ccerr_set_tls_alert(&reason, ngtcp2_conn_get_tls_alert(connection_), nullptr, 0);
+      ngtcp2_ccerr_set_tls_alert(
+          &reason, is_peer_removed_ ? kRemovedAlert : ngtcp2_conn_get_tls_alert(connection_),
+          nullptr, 0);
       break;
     default: ngtcp2_ccerr_set_liberr(&reason, code, nullptr, 0); break;
   }
   std::string why = tls_->refusal().empty() ? ngtcp2_strerror(code) : tls_->refusal();
   close_with(gone(std::move(why)), &reason);
+}
+
+void QuicConnection::on_peer_close() {
+  const ngtcp2_ccerr& told = *ngtcp2_conn_get_ccerr(connection_);
+  const bool is_removed = is_close_authentic_ && told.type == NGTCP2_CCERR_TYPE_TRANSPORT &&
+                          told.error_code == (NGTCP2_CRYPTO_ERROR | kRemovedAlert);
+  const auto& report = host_->options().on_rejected_as_removed;
+  if (const auto& peer = tls_->peer(); is_removed && peer && report) report(peer->node);
+  close_with(gone(is_removed ? "the peer reports that this node was removed from the cluster"
+                             : "the peer closed the connection"),
+             nullptr);
 }
 
 bool QuicConnection::is_peer_admitted() const {

@@ -52,11 +52,7 @@ Task<Result<std::unique_ptr<Stream>>> QuicEndpoint::open(NodeId peer, Lane lane,
     co_return make_error(ErrorCode::Unsupported, "a node cannot connect to itself");
   if (is_stopped_) co_return stopped();
   if (!addresses_.contains(peer)) co_return gone("the peer's address is unknown");
-  crypto::Holder wanted;
-  wanted.role = crypto::Role::node;
-  wanted.node = peer;
-  if (options_.admits && !options_.admits(wanted))
-    co_return gone("the peer was removed from the cluster");
+  if (options_.is_removed(peer)) co_return gone("the peer was removed from the cluster");
   const std::shared_ptr<Link> link = link_to(peer, connection_lane(lane));
   const Instant patience_ends =
       link->has_failed ? std::min(deadline, env_.clock.now() + kRedialPatience) : deadline;

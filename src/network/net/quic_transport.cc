@@ -58,6 +58,13 @@ Result<void> check(const QuicOptions& options) {
 
 }  // namespace
 
+bool QuicOptions::is_removed(NodeId node) const {
+  crypto::Holder holder;
+  holder.role = crypto::Role::node;
+  holder.node = node;
+  return admits && !admits(holder);
+}
+
 Task<Result<std::unique_ptr<QuicTransport>>> open_quic_transport(Environment env,
                                                                  boost::asio::io_context& io,
                                                                  QuicOptions options) {

@@ -34,6 +34,9 @@ struct QuicOptions {
   // Called with the verified address of each client, before it is authenticated. It must not call
   // the transport. May be empty.
   std::function<void(const SocketAddress&)> on_dialed;
+  // Called when an authenticated peer rejects this node because it was removed. It must not call
+  // the transport. May be empty.
+  std::function<void(NodeId peer)> on_rejected_as_removed;
 
   std::uint64_t stream_window_bytes =
       1024 * 1024;  // what a peer may send of one stream ahead of its reader
@@ -52,6 +55,9 @@ struct QuicOptions {
   Duration retry_after =
       1s;  // how long open() answers Unavailable at once after a connection failed
   Duration dropped_ca_grace = 5s;  // for the open streams; see set_trusted()
+
+  // Whether `admits` rejects the node with any certificate.
+  bool is_removed(NodeId node) const;
 };
 
 // What an endpoint holds at this moment.

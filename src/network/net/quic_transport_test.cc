@@ -144,6 +144,23 @@ TEST_F(QuicTransportTest, a_departed_node_is_refused_and_loses_what_it_had) {
   expect_echo(kCleo, kBert, 1000);
 }
 
+TEST_F(QuicTransportTest, only_a_removed_node_is_told_that_it_was_removed) {
+  QuicOptions options = cluster().options_of(kBert);
+  const std::string revoked = crypto::holder_of(cluster().options_of(kCleo).cert_pem)->serial;
+  options.admits = [revoked](const crypto::Holder& peer) {
+    return peer.node != kAnna && peer.serial != revoked;
+  };
+  cluster().place(kBert, options);
+  const auto told = std::make_shared<std::set<std::pair<NodeId, NodeId>>>();
+  for (const NodeId node : {kAnna, kCleo}) {
+    options = cluster().options_of(node);
+    options.on_rejected_as_removed = [told, node](NodeId peer) { told->emplace(node, peer); };
+    cluster().place(node, options);
+    expect_refused(node, kBert);
+  }
+  EXPECT_EQ(*told, (std::set{std::pair{kAnna, kBert}}));
+}
+
 TEST_F(QuicTransportTest, a_revoked_certificate_is_refused_until_the_node_shows_another_one) {
   std::set<std::string> revoked;
   QuicOptions options = cluster().options_of(kBert);

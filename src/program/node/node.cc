@@ -171,6 +171,7 @@ Task<void> Node::wait_until_running() {
 }
 
 void Node::give_up() { parts_->meta->give_up(); }
+void Node::note_rejection(NodeId peer) { parts_->registry->note_rejection(peer); }
 void Node::announce_stop() { parts_->survey->set_stopping(); }
 
 void Node::drain() {

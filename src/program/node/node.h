@@ -146,6 +146,7 @@ class Node {
   // What waits for a leader of the metadata gets an error from now on: clients that are to be
   // answered before the end.
   void give_up();
+  void note_rejection(NodeId peer);  // see Registry
   void announce_stop();  // the node works on, but `status` no longer counts it as redundancy
   void drain();          // interrupts the admin requests that wait for other services
   // Between drain() and stop(), after the last response to a client.

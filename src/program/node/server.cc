@@ -383,6 +383,11 @@ class Process final : public Platform {
     options.name_of = telemetry::node_name;
     loop_options_ = options;
     loop_options_.listen_port = 0;
+    options.on_rejected_as_removed = [this](NodeId peer) {
+      boost::asio::post(env_.executor, [this, peer] {
+        if (node_) node_->note_rejection(peer);
+      });
+    };
     const bool offloads_quic = config_.threads >= kLoopsToOffloadQuic;
     const net::TcpOptions tcp = tcp_options(files_, other_loops_.size() + 1);
     PREDA_CO_TRY(transport_, co_await net::DualTransport::create(

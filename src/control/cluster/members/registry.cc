@@ -64,8 +64,10 @@ Task<Result<void>> Registry::run_once() {
   // A new cluster has no ring until it is founded, which is not a failure.
   was_unfounded_ = !topology && topology.error().code == ErrorCode::NotFound;
   if (was_unfounded_) co_return Result<void>{};
+  if (!topology && is_rejected_by_majority()) accept_removal();
   if (!topology) co_return topology.error();
   if (is_stopping()) co_return Result<void>{};
+  rejected_by_.clear();
   std::vector<NodeRecord> nodes;
   std::set<NodeId> departed;
   for (const NodeRecord& node : topology->nodes) {
@@ -79,9 +81,8 @@ Task<Result<void>> Registry::run_once() {
   nodes_ = std::move(nodes);
   addresses_.set_members(nodes_);
   draining_ = topology->draining;
-  is_removed_ = departed.erase(self_) > 0;
-  if (is_removed_ && removed_) std::exchange(removed_, {})();
-  // Others are refused with the second look, so that they have learned why.
+  if (departed.erase(self_) > 0) accept_removal();
+  // Others are refused with the second look, so that they can read the current list of nodes.
   std::set<NodeId> refused;
   std::ranges::set_intersection(departed, was_read_ ? departed_ : departed,
                                 std::inserter(refused, refused.end()));
@@ -92,6 +93,22 @@ Task<Result<void>> Registry::run_once() {
   co_await look_at_rings(&*topology);
   co_await find_unused_tokens();
   co_return Result<void>{};
+}
+
+// A minority may belong to a cluster that was recovered by mistake, and must not stop this one.
+bool Registry::is_rejected_by_majority() const {
+  int lead = 0;
+  for (const NodeRecord& node : nodes_) {
+    if (node.node == self_ || has_unused_token(node.node)) continue;
+    lead += rejected_by_.contains(node.node) ? 1 : -1;
+  }
+  return lead > 0;
+}
+
+void Registry::accept_removal() {
+  is_removed_ = true;
+  std::erase_if(nodes_, [this](const NodeRecord& node) { return node.node == self_; });
+  if (removed_) std::exchange(removed_, {})();
 }
 
 // A node whose token cannot be read counts as joined.

@@ -32,6 +32,8 @@ class Registry final : public PeriodicTask {
   void when_removed(std::function<void()> removed) { removed_ = std::move(removed); }
 
   bool is_removed() const { return is_removed_; }
+  // `peer` rejects this node because it was removed, so the metadata may never be readable again.
+  void note_rejection(NodeId peer) { rejected_by_.insert(peer); }
 
   // Those that have not departed, this one included.
   const std::vector<NodeRecord>& nodes() const { return nodes_; }
@@ -57,6 +59,8 @@ class Registry final : public PeriodicTask {
 
  private:
   Task<Result<void>> run_once() override;
+  bool is_rejected_by_majority() const;
+  void accept_removal();
   Task<void> tell_own_address();
   Task<void> find_unused_tokens();
   // `topology` is the caller's, which waits for this.
@@ -70,7 +74,8 @@ class Registry final : public PeriodicTask {
   Refuse refuse_;
   std::function<bool()> was_reached_;
   std::function<void()> removed_;
-  std::set<NodeId> departed_;  // as of the last look
+  std::set<NodeId> departed_;     // as of the last look
+  std::set<NodeId> rejected_by_;  // since the last look that succeeded
   bool is_removed_ = false;
   bool was_read_ = false;
   bool was_unfounded_ = false;  // at the last look
