@@ -120,6 +120,29 @@ class Disks(test_server_directory.DirectoryTest):
             shutil.rmtree(directory / "metadata/copy", ignore_errors=True)
         assert_rejected("no in-sync metadata copy")
 
+    def test_a_mistyped_path_in_the_configuration_does_not_become_a_drive(self):
+        def assert_rejected(path, reason):
+            config.write_text(before.replace(f'"{old}"', f'"{path}"'))
+            self.assertIn(reason, self.refuse("--config", config))
+            self.assertEqual(drive_list.read_text(), listed)
+            self.assertFalse((path / "drive.id").exists())
+        self.create()
+        self.end(self.process)
+        config, drive_list = self.directory / "predastore.toml", self.directory / "data/drives.list"
+        before, listed = config.read_text(), drive_list.read_text()
+        old, typo, empty = self.directories[2], self.base / "typo", self.base / "empty"
+        empty.mkdir()
+        assert_rejected(typo, f"the drive at {old} is intact")
+        assert_rejected(empty, f"the drive at {old} is intact")
+        old.rename(self.base / "moved")
+        assert_rejected(typo, f"{typo} does not exist")
+        self.assertFalse(typo.exists())
+
+        typo.mkdir()  # as the error advises for a replacement
+        self.directories = ["--config", config]
+        self.start("with a replacement at another path")
+        self.wait_redundant()
+
     @unittest.skipUnless(os.environ.get(PRIVATE_MOUNTS), "only root may mount")
     def test_nothing_is_written_beneath_a_mount_point(self):
         def mount(point):

@@ -71,6 +71,7 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   const bool is_outdated = newer.config_text != text;
   if (is_outdated) config = node::check_config(newer.config_text, config.path).config.value();
   PREDA_CHECK(survey.check(config));
+  PREDA_CHECK(procedures::check_drive_paths(survey, config));
   if (is_outdated || !newer.others.empty()) {
     PREDA_CHECK(procedures::check_not_running(survey, config));
   }

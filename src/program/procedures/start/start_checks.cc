@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/members/members_file.h"
 #include "drives/copies/metadata_copies.h"
@@ -41,6 +43,45 @@ Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) 
       return make_error(ErrorCode::Conflict,
                         fmt::format("drive {}: another process uses it. Stop that server first",
                                     drive.directory));
+  }
+  return {};
+}
+
+Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config) {
+  survey.read_all(config);
+  const shard::DriveMap* const map = survey.newest_map(config.node_id);
+  if (map == nullptr) return {};
+  std::map<std::string, DriveId> omitted = map->drives;
+  std::vector<const DirectoryContents*> blank;  // at paths that the node has not used yet
+  for (const node::DriveEntry& drive : config.drives) {
+    const std::string path = drives::absolute_path(drive.directory);
+    const DirectoryContents& found = survey.at(path);
+    std::erase_if(omitted, [&](const auto& known) {
+      return known.first == path || (found.identity && found.identity->drive == known.second);
+    });
+    if (!found.identity && !map->drives.contains(path)) blank.push_back(&found);
+  }
+  if (blank.empty() || omitted.empty()) return {};
+  for (const auto& [path, id] : omitted) {
+    const auto& identity = survey.at(path).identity;
+    if (!identity || identity->drive != id) continue;
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("cannot start: the drive at {} is intact, but {} omits it and names {}, which "
+                    "holds no drive. Correct the path. To exchange the disks, restore the old "
+                    "path, and run `predastore drive add` and `predastore drive rm`. To discard "
+                    "the old disk's data instead, unmount it",
+                    path, config.path, blank.front()->path));
+  }
+  for (const DirectoryContents* const found : blank) {
+    // A data directory that was replaced at another path lacks the drive that it contained.
+    if (found->exists || drives::is_beneath(found->path, survey.at(config.data_dir).path)) continue;
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("cannot start: {} does not exist, and the drive that was at {} was not found. "
+                    "Mount its disk, or correct the path in {}. To replace that drive with an "
+                    "empty one, create the directory first",
+                    found->path, omitted.begin()->first, config.path));
   }
   return {};
 }

@@ -8,6 +8,8 @@
 namespace predastore::procedures {
 
 Result<void> check_not_running(DriveSurvey& survey, const node::Config& config);
+// Rejects an edited [[drive]] path that would replace a drive with an empty one by mistake.
+Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config);
 Result<void> check_has_metadata(DriveSurvey& survey, node::Config config);
 
 // For Config::read_only_reason. Empty if other drives or nodes can replace the read-only ones.
