@@ -123,6 +123,7 @@ class Disks(test_server_directory.DirectoryTest):
     def test_a_mistyped_path_in_the_configuration_does_not_become_a_drive(self):
         def assert_rejected(path, reason):
             config.write_text(before.replace(f'"{old}"', f'"{path}"'))
+            self.assertIn(reason, self.run_admin("config", "check").stderr)
             self.assertIn(reason, self.refuse("--config", config))
             self.assertEqual(drive_list.read_text(), listed)
             self.assertFalse((path / "drive.id").exists())

@@ -2,15 +2,19 @@
 """A node that missed its own removal learns of it from the nodes that reject it."""
 import ssl
 import subprocess
+import time
 
 import harness
 import openapi
 
 ANNOUNCEMENT = "this node was removed from the cluster and stopped serving"
+REJECTION = "the peer reports that this node was removed"
 MEMBERS = 1, 2, 3
 
 
 class RemovedNode(harness.ClusterTest):
+    """The tests run in the order of their names, because each changes the cluster."""
+
     cluster_options = {"nodes": 5}
 
     def remove(self, number):
@@ -24,14 +28,8 @@ class RemovedNode(harness.ClusterTest):
         first_port = self.cluster.s3_port - harness.ADMIN_BELOW
         clients = [openapi.Client(first_port + other - 1, context) for other in range(1, 6)
                    if other != number and self.cluster.is_running(other)]
-
-        def is_rejected(client):
-            try:
-                return client.ask("GET", "/v1/status")[0] == 403
-            except OSError:
-                return True
-
-        harness.wait_for("the others reject it", lambda: all(map(is_rejected, clients)), 60)
+        harness.wait_for("the others reject it", lambda: all(
+            client.ask("GET", "/v1/status")[0] == 403 for client in clients), 60)
 
     def expect_removed(self, number):
         harness.wait_for("the log reports the removal",
@@ -42,16 +40,21 @@ class RemovedNode(harness.ClusterTest):
         for member in MEMBERS:
             self.assertNotIn(ANNOUNCEMENT, self.cluster.read_log(member))
 
-    def test_a_node_that_was_paused(self):
+    def test_1_a_node_that_was_paused(self):
         self.cluster.pause(4)
         self.remove(4)
         self.cluster.resume(4)
         self.addCleanup(self.cluster.kill, 4)
         self.expect_removed(4)
 
-    def test_a_node_that_was_stopped(self):
+    def test_2_a_node_that_was_stopped_needs_a_majority_of_the_last_members(self):
+        members = self.cluster.config(5).with_suffix(".toml.members")
+        address = f":{self.cluster.s3_port + 3}".encode()
+        harness.wait_for("n5 forgets n4", lambda: address not in members.read_bytes(), 60)
         self.cluster.kill(5)
         self.remove(5)
+        self.cluster.pause(2)
+        self.cluster.pause(3)
         # `demo start` would wait until the node serves.
         with self.cluster.log_file(5).open("ab") as log:
             server = subprocess.Popen(
@@ -59,7 +62,14 @@ class RemovedNode(harness.ClusterTest):
                 stdout=log, stderr=log)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
+        harness.wait_for("n1 rejects it", lambda: REJECTION in self.cluster.read_log(5), 120)
+        time.sleep(8)  # longer than a read of the metadata may take
+        self.assertNotIn(ANNOUNCEMENT, self.cluster.read_log(5))
+
+        # That makes two of three members, but only half of the nodes in its configuration.
+        self.cluster.resume(2)
         self.expect_removed(5)
+        self.cluster.resume(3)
         self.assertIsNone(server.poll(), "a service manager would restart it forever")
 
 

@@ -276,6 +276,9 @@ int config_check(const std::string& named_file, const std::string& directory, bo
     return print_check_as_json(errors, {}, {});
   }
   errors = node::check_surroundings(*check.config);
+  procedures::DriveSurvey survey;
+  if (const Result<void> paths = procedures::check_drive_paths(survey, *check.config); !paths)
+    errors.push_back(paths.error().detail);
   std::vector<std::string> warnings = node::exposed_secrets(*check.config);
   for (const std::string& shared : node::shared_file_systems(*check.config))
     warnings.push_back(shared);

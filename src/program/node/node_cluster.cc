@@ -40,6 +40,8 @@ Task<void> Node::remember_nodes() {
   parts_->members_file =
       std::make_unique<cluster::MembersFile>(env_.files, config().cluster_id, config().path);
   std::vector<NodeEntry> known = co_await parts_->members_file->load();
+  for (const NodeEntry& node : known.empty() ? config().nodes : known)
+    parts_->last_members.push_back(node.id);
   parts_->addresses =
       std::make_unique<cluster::AddressBook>(env_, config().node_id, transport_, options_.prober);
   cluster::AddressBook& book = *parts_->addresses;
@@ -188,6 +190,7 @@ void Node::open_control_plane() {
   parts_->registry = std::make_unique<cluster::Registry>(
       env_, local_node(config()), *parts_->addresses, *parts_->meta, *parts_->meta,
       options_.refuse_peers, [this] { return parts_->server.was_reached(); });
+  parts_->registry->recall_members(std::move(parts_->last_members));
   parts_->registry->when_removed([this] {
     telemetry::log_error(
         "this node was removed from the cluster and stopped serving; `predastore node join "

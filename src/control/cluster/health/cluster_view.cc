@@ -205,6 +205,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   std::ranges::sort(report.nodes, comes_before, &NodeReport::name);
   report.is_removed = registry.is_removed();
   if (report.is_removed) {  // the others reject its requests
+    std::erase_if(report.nodes, [&](const NodeReport& entry) { return entry.id == report.self; });
     for (NodeReport& entry : report.nodes) entry.problem = "a removed node cannot query it";
     co_return report;
   }

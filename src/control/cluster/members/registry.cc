@@ -79,6 +79,8 @@ Task<Result<void>> Registry::run_once() {
     nodes.push_back(node);
   }
   nodes_ = std::move(nodes);
+  last_members_.clear();
+  for (const NodeRecord& node : nodes_) last_members_.push_back(node.node);
   addresses_.set_members(nodes_);
   draining_ = topology->draining;
   if (departed.erase(self_) > 0) accept_removal();
@@ -98,16 +100,15 @@ Task<Result<void>> Registry::run_once() {
 // A minority may belong to a cluster that was recovered by mistake, and must not stop this one.
 bool Registry::is_rejected_by_majority() const {
   int lead = 0;
-  for (const NodeRecord& node : nodes_) {
-    if (node.node == self_ || has_unused_token(node.node)) continue;
-    lead += rejected_by_.contains(node.node) ? 1 : -1;
+  for (const NodeId node : last_members_) {
+    if (node == self_ || has_unused_token(node)) continue;
+    lead += rejected_by_.contains(node) ? 1 : -1;
   }
   return lead > 0;
 }
 
 void Registry::accept_removal() {
   is_removed_ = true;
-  std::erase_if(nodes_, [this](const NodeRecord& node) { return node.node == self_; });
   if (removed_) std::exchange(removed_, {})();
 }
 

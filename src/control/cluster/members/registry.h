@@ -31,6 +31,9 @@ class Registry final : public PeriodicTask {
   // Called once, when this node has been removed from the cluster. Before run().
   void when_removed(std::function<void()> removed) { removed_ = std::move(removed); }
 
+  // The members at the last stop, which the configuration need not name. Before run().
+  void recall_members(std::vector<NodeId> members) { last_members_ = std::move(members); }
+
   bool is_removed() const { return is_removed_; }
   // `peer` rejects this node because it was removed, so the metadata may never be readable again.
   void note_rejection(NodeId peer) { rejected_by_.insert(peer); }
@@ -74,7 +77,8 @@ class Registry final : public PeriodicTask {
   Refuse refuse_;
   std::function<bool()> was_reached_;
   std::function<void()> removed_;
-  std::set<NodeId> departed_;     // as of the last look
+  std::set<NodeId> departed_;  // as of the last look
+  std::vector<NodeId> last_members_;
   std::set<NodeId> rejected_by_;  // since the last look that succeeded
   bool is_removed_ = false;
   bool was_read_ = false;

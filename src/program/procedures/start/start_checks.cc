@@ -65,23 +65,25 @@ Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config) 
   for (const auto& [path, id] : omitted) {
     const auto& identity = survey.at(path).identity;
     if (!identity || identity->drive != id) continue;
+    if (!blank.front()->problem.empty())
+      return make_error(ErrorCode::Conflict, blank.front()->problem);
     return make_error(
         ErrorCode::Conflict,
-        fmt::format("cannot start: the drive at {} is intact, but {} omits it and names {}, which "
-                    "holds no drive. Correct the path. To exchange the disks, restore the old "
-                    "path, and run `predastore drive add` and `predastore drive rm`. To discard "
-                    "the old disk's data instead, unmount it",
-                    path, config.path, blank.front()->path));
+        fmt::format("the drive at {} is intact, but the configuration omits it and names {}, which "
+                    "holds no drive. Correct the [[drive]] path. To exchange the disks, start the "
+                    "node with the old path, and run `predastore drive add` and `predastore drive "
+                    "rm`",
+                    path, blank.front()->path));
   }
   for (const DirectoryContents* const found : blank) {
     // A data directory that was replaced at another path lacks the drive that it contained.
     if (found->exists || drives::is_beneath(found->path, survey.at(config.data_dir).path)) continue;
     return make_error(
         ErrorCode::Conflict,
-        fmt::format("cannot start: {} does not exist, and the drive that was at {} was not found. "
-                    "Mount its disk, or correct the path in {}. To replace that drive with an "
-                    "empty one, create the directory first",
-                    found->path, omitted.begin()->first, config.path));
+        fmt::format("{} does not exist, and the drive that was at {} was not found. Mount its "
+                    "disk, or correct the [[drive]] path. To replace that drive with an empty "
+                    "one, create the directory first",
+                    found->path, omitted.begin()->first));
   }
   return {};
 }
