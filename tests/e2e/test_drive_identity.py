@@ -135,7 +135,10 @@ class Disks(test_server_directory.DirectoryTest):
         empty.mkdir()
         assert_rejected(typo, f"the drive at {old} is intact")
         assert_rejected(empty, f"the drive at {old} is intact")
-        old.rename(self.base / "moved")
+        moved = self.base / "disk/drive"
+        moved.parent.mkdir()
+        old.rename(moved)
+        assert_rejected(moved.parent, f"{moved.parent} contains other files")
         assert_rejected(typo, f"{typo} does not exist")
         self.assertFalse(typo.exists())
 

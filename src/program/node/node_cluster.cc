@@ -193,8 +193,8 @@ void Node::open_control_plane() {
   parts_->registry->recall_members(std::move(parts_->last_members));
   parts_->registry->when_removed([this] {
     telemetry::log_error(
-        "this node was removed from the cluster and stopped serving; `predastore node join "
-        "--drives-of` recovers its data",
+        "this node was removed from the cluster and stopped serving. Stop its service. If it was "
+        "removed with --lose-data, `predastore node join --drives-of` recovers its data",
         {{"node", telemetry::node_name(config().node_id)}});
     give_up();
   });

@@ -14,6 +14,7 @@
 
 #include "cluster/members/members_file.h"
 #include "drives/copies/metadata_copies.h"
+#include "drives/new_drive.h"
 #include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/open_path.h"
@@ -75,15 +76,17 @@ Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config) 
                     "rm`",
                     path, blank.front()->path));
   }
+  const std::string& data = survey.at(config.data_dir).path;
   for (const DirectoryContents* const found : blank) {
-    // A data directory that was replaced at another path lacks the drive that it contained.
-    if (found->exists || drives::is_beneath(found->path, survey.at(config.data_dir).path)) continue;
+    if (found->exists && std::ranges::all_of(found->names, drives::is_ignored_entry)) continue;
+    // The disk of the data directory may have been replaced at another path, with its drive.
+    if (drives::is_beneath(found->path, data) || drives::is_beneath(data, found->path)) continue;
     return make_error(
         ErrorCode::Conflict,
-        fmt::format("{} does not exist, and the drive that was at {} was not found. Mount its "
-                    "disk, or correct the [[drive]] path. To replace that drive with an empty "
-                    "one, create the directory first",
-                    found->path, omitted.begin()->first));
+        fmt::format("{} {}, and the drive that was at {} was not found. Mount its disk, or correct "
+                    "the [[drive]] path. To replace that drive, name an existing empty directory",
+                    found->path, found->exists ? "contains other files" : "does not exist",
+                    omitted.begin()->first));
   }
   return {};
 }
