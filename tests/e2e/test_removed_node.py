@@ -8,7 +8,6 @@ import harness
 import openapi
 
 ANNOUNCEMENT = "this node was removed from the cluster and stopped serving"
-REJECTION = "the peer reports that this node was removed"
 MEMBERS = 1, 2, 3
 
 
@@ -32,13 +31,12 @@ class RemovedNode(harness.ClusterTest):
             client.ask("GET", "/v1/status")[0] == 403 for client in clients), 60)
 
     def expect_removed(self, number):
-        harness.wait_for("the log reports the removal",
-                         lambda: ANNOUNCEMENT in self.cluster.read_log(number), 120)
+        self.cluster.expect_log(ANNOUNCEMENT, number)
         screen = self.cluster.through(number).wait_for_status_text(
             f"this machine's node n{number} was removed")
         self.assertNotIn("predastore recover", screen)
         for member in MEMBERS:
-            self.assertNotIn(ANNOUNCEMENT, self.cluster.read_log(member))
+            self.cluster.expect_not_logged(ANNOUNCEMENT, member)
 
     def test_1_a_node_that_was_paused(self):
         self.cluster.pause(4)
@@ -62,9 +60,9 @@ class RemovedNode(harness.ClusterTest):
                 stdout=log, stderr=log)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
-        harness.wait_for("n1 rejects it", lambda: REJECTION in self.cluster.read_log(5), 120)
+        self.cluster.expect_log("a peer rejected this node as removed", 5)
         time.sleep(8)  # longer than a read of the metadata may take
-        self.assertNotIn(ANNOUNCEMENT, self.cluster.read_log(5))
+        self.cluster.expect_not_logged(ANNOUNCEMENT, 5)
 
         # That makes two of three members, but only half of the nodes in its configuration.
         self.cluster.resume(2)

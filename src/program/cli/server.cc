@@ -277,8 +277,12 @@ int config_check(const std::string& named_file, const std::string& directory, bo
   }
   errors = node::check_surroundings(*check.config);
   procedures::DriveSurvey survey;
-  if (const Result<void> paths = procedures::check_drive_paths(survey, *check.config); !paths)
-    errors.push_back(paths.error().detail);
+  // The start takes the drives of a rolled-back file from its saved copy.
+  const Result<std::string> newest = procedures::with_newest_drives(survey, text, *check.config);
+  if (newest && *newest == text) {
+    const Result<void> paths = procedures::check_drive_paths(survey, *check.config);
+    if (!paths) errors.push_back(paths.error().detail);
+  }
   std::vector<std::string> warnings = node::exposed_secrets(*check.config);
   for (const std::string& shared : node::shared_file_systems(*check.config))
     warnings.push_back(shared);

@@ -40,8 +40,7 @@ Task<void> Node::remember_nodes() {
   parts_->members_file =
       std::make_unique<cluster::MembersFile>(env_.files, config().cluster_id, config().path);
   std::vector<NodeEntry> known = co_await parts_->members_file->load();
-  for (const NodeEntry& node : known.empty() ? config().nodes : known)
-    parts_->last_members.push_back(node.id);
+  for (const NodeEntry& node : known) parts_->last_members.push_back(node.id);
   parts_->addresses =
       std::make_unique<cluster::AddressBook>(env_, config().node_id, transport_, options_.prober);
   cluster::AddressBook& book = *parts_->addresses;
@@ -55,6 +54,7 @@ Task<void> Node::remember_nodes() {
     telemetry::remember_node_name(node.id, node.name);
   }
   const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
+  if (known.empty()) parts_->last_members = cluster::member_ids(nodes);
   // A damaged state lists no nodes, and one beside suspended copies is obsolete.
   if (!nodes.empty() && !(options_.copies && options_.copies->suspension())) known.clear();
   for (const NodeRecord& node : nodes) {
@@ -190,7 +190,7 @@ void Node::open_control_plane() {
   parts_->registry = std::make_unique<cluster::Registry>(
       env_, local_node(config()), *parts_->addresses, *parts_->meta, *parts_->meta,
       options_.refuse_peers, [this] { return parts_->server.was_reached(); });
-  parts_->registry->recall_members(std::move(parts_->last_members));
+  if (!parts_->last_members.empty()) parts_->registry->recall_members(parts_->last_members);
   parts_->registry->when_removed([this] {
     telemetry::log_error(
         "this node was removed from the cluster and stopped serving. Stop its service. If it was "

@@ -96,7 +96,7 @@ struct Node::Parts {
   MetadataSpace metadata_space;
   std::uint64_t data_file_system = 0;  // of the data directory; 0: unknown
   std::unique_ptr<shard::DriveSet> drives;
-  std::vector<NodeId> last_members;  // at the start: from the members file or the configuration
+  std::vector<NodeId> last_members;  // at the start: from the members file or the replica
   bool had_data = false;             // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;
   std::unique_ptr<shard::LoopLocalShards> local_shards;

@@ -41,6 +41,7 @@ Registry::Registry(Environment env, const LocalNode& local, AddressBook& address
   for (const NodeEntry& entry : local.nodes) {
     NodeRecord record = to_node_record(entry);
     if (record.node == self_) own_ = record;
+    last_members_.push_back(record.node);
     telemetry::remember_node_name(record.node, record.name);
     nodes_.push_back(std::move(record));
   }
@@ -95,6 +96,12 @@ Task<Result<void>> Registry::run_once() {
   co_await look_at_rings(&*topology);
   co_await find_unused_tokens();
   co_return Result<void>{};
+}
+
+void Registry::note_rejection(NodeId peer) {
+  if (rejected_by_.insert(peer).second && !is_removed_)
+    telemetry::log_warn("a peer rejected this node as removed",
+                        {{"peer", telemetry::node_name(peer)}});
 }
 
 // A minority may belong to a cluster that was recovered by mistake, and must not stop this one.

@@ -36,7 +36,7 @@ class Registry final : public PeriodicTask {
 
   bool is_removed() const { return is_removed_; }
   // `peer` rejects this node because it was removed, so the metadata may never be readable again.
-  void note_rejection(NodeId peer) { rejected_by_.insert(peer); }
+  void note_rejection(NodeId peer);
 
   // Those that have not departed, this one included.
   const std::vector<NodeRecord>& nodes() const { return nodes_; }

@@ -33,6 +33,11 @@ bool is_only_member(const node::Config& config) {
   return config.nodes.size() == 1;
 }
 
+// A start creates the space reserve before the drive's identity, and may have failed in between.
+bool may_precede_drive(const std::string& name) {
+  return name == "reserve" || drives::is_ignored_entry(name);
+}
+
 }  // namespace
 
 // A running server holds a lock on each of its drives.
@@ -63,11 +68,12 @@ Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config) 
     if (!found.identity && !map->drives.contains(path)) blank.push_back(&found);
   }
   if (blank.empty() || omitted.empty()) return {};
+  for (const DirectoryContents* const found : blank) {
+    if (!found->problem.empty()) return make_error(ErrorCode::Conflict, found->problem);
+  }
   for (const auto& [path, id] : omitted) {
     const auto& identity = survey.at(path).identity;
     if (!identity || identity->drive != id) continue;
-    if (!blank.front()->problem.empty())
-      return make_error(ErrorCode::Conflict, blank.front()->problem);
     return make_error(
         ErrorCode::Conflict,
         fmt::format("the drive at {} is intact, but the configuration omits it and names {}, which "
@@ -78,9 +84,10 @@ Result<void> check_drive_paths(DriveSurvey& survey, const node::Config& config) 
   }
   const std::string& data = survey.at(config.data_dir).path;
   for (const DirectoryContents* const found : blank) {
-    if (found->exists && std::ranges::all_of(found->names, drives::is_ignored_entry)) continue;
     // The disk of the data directory may have been replaced at another path, with its drive.
-    if (drives::is_beneath(found->path, data) || drives::is_beneath(data, found->path)) continue;
+    if (found->exists ? std::ranges::all_of(found->names, may_precede_drive)
+                      : drives::is_beneath(found->path, data))
+      continue;
     return make_error(
         ErrorCode::Conflict,
         fmt::format("{} {}, and the drive that was at {} was not found. Mount its disk, or correct "
