@@ -16,6 +16,7 @@
 #include "drives/saved_files.h"
 #include "env/memory_limit.h"
 #include "env/transfer_arena.h"
+#include "node/metadata_budget.h"
 #include "telemetry/log.h"
 
 // Of jemalloc; null in programs without it.
@@ -213,6 +214,19 @@ Result<void> adapt_to_machine(NodeOptions& options) {
   options.former_keyring_paths = remember_keyring(config);
   PREDA_TRY(options.root_key, root_key_of(config));
   return {};
+}
+
+void limit_stores(NodeOptions& options, const FileShares& files) {
+  const MetadataBudget budget = metadata_budget(memory_limit_bytes(), files);
+  options.open_metadata_kv = [open = options.open_kv, budget](kv::RocksOptions rocks) {
+    rocks.cache_bytes = budget.cache_bytes;
+    rocks.open_files_max = static_cast<int>(budget.open_tables);
+    return open(std::move(rocks));
+  };
+  options.open_kv = [open = std::move(options.open_kv), files](kv::RocksOptions rocks) {
+    rocks.open_files_max = static_cast<int>(files.tables);
+    return open(std::move(rocks));
+  };
 }
 
 }  // namespace predastore::node

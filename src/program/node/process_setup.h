@@ -20,5 +20,7 @@ LoopThreads start_other_loops(ProductionHost& host, const Config& config);
 cluster::Presence process_presence(const std::string& cluster_address);
 // Adapts the options to the machine's memory, cores and file permissions, and loads the root key.
 Result<void> adapt_to_machine(NodeOptions& options);
+// Bounds the caches and open files of the key-value stores.
+void limit_stores(NodeOptions& options, const FileShares& files);
 
 }  // namespace predastore::node

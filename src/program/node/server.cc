@@ -43,7 +43,6 @@
 #include "node/gateway/s3_service.h"
 #include "node/listen_address.h"
 #include "node/log_level.h"
-#include "node/metadata_budget.h"
 #include "node/metadata_care.h"
 #include "node/node_start.h"
 #include "node/open_files.h"
@@ -89,19 +88,6 @@ constexpr std::uint32_t kLoopsToOffloadQuic = 4;
   write_last_words(
       fmt::format("predastore: {}\n", error.detail.empty() ? error.to_string() : error.detail));
   ::_exit(1);
-}
-
-void limit_stores(NodeOptions& options, const FileShares& files) {
-  const MetadataBudget budget = metadata_budget(memory_limit_bytes(), files);
-  options.open_metadata_kv = [open = options.open_kv, budget](kv::RocksOptions rocks) {
-    rocks.cache_bytes = budget.cache_bytes;
-    rocks.open_files_max = static_cast<int>(budget.open_tables);
-    return open(std::move(rocks));
-  };
-  options.open_kv = [open = std::move(options.open_kv), files](kv::RocksOptions rocks) {
-    rocks.open_files_max = static_cast<int>(files.tables);
-    return open(std::move(rocks));
-  };
 }
 
 // Everything of the process that has a life of its own, in the order in which it is made.
